@@ -67,6 +67,7 @@ import type { PackageUpgrades } from './installs/package-upgrades.ts';
 import type { Mirrors } from '../../src/interfaces/mirrors.ts';
 import type { RedisServers } from '../../src/interfaces/redis-servers.ts';
 import type { BegunActs } from './begun-acts.ts';
+import type { SteadyWatch } from '../../src/api/deploys/steadiness.ts';
 import type { Endings } from '../../src/interfaces/endings.ts';
 import type { Incidents } from '../../src/interfaces/incidents.ts';
 import type { UnkeptFiles } from '../../src/interfaces/unkept-files.ts';
@@ -116,6 +117,7 @@ export type ApiServices = {
     readonly foundsWithPolicy: boolean;
     readonly home?: readonly string[] | null;
     readonly isApiPublic?: boolean;
+    readonly steadyMs?: number;
   };
   readonly log: Logger;
   /** Where the cluster serves an app. */
@@ -144,6 +146,8 @@ export type Api = ApiServices & {
   readonly dataSizes: DataSizes;
   readonly targetLookups: TargetLookups;
   readonly begunActs: BegunActs;
+  /** What the latest waits for dynos have seen. */
+  readonly steadyWatches: Map<string, SteadyWatch>;
   readonly openStreams: OpenStreams;
   readonly sources: Sources;
   readonly slugUploads: SlugUploads;

@@ -117,6 +117,7 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     logSessions,
     openStreams,
     begunActs: new BegunActs(),
+    steadyWatches: new Map(),
     downloadLinks: new DownloadLinks(),
     tagChecks: options.tagChecks ?? new TagChecks({ images: options.images, tasks, closing: closing.signal }),
     signIns: new SignIns(),

@@ -50,7 +50,7 @@ async function editAll(context: Editing, file: EditedFile, before: ConfigVars): 
       });
     try {
       const after = parseEnvFile(saved, 'the file', (warning) => context.screen.warn(warning));
-      return await change(context, before, after);
+      return await change(context, file, before, after);
     } catch (error) {
       // Saving the text unchanged means that the user wants to give up.
       if (!isMendable(error) || saved === text || context.world.stdin.isTTY !== true) throw error;
@@ -77,14 +77,19 @@ async function editOne(
   if (isGarbled(edited) && !isGarbled(value)) {
     throw new UsageError(`The value of ${key} is not UTF-8: nothing was changed`, 'Save the file in UTF-8');
   }
-  return change(context, before, { ...before, [key]: edited });
+  return change(context, file, before, { ...before, [key]: edited });
 }
 
 /**
  * Applies the edits without overwriting concurrent changes by other users.
  * @returns all config vars afterwards, or null if nothing was edited
  */
-async function change(context: Editing, before: ConfigVars, edited: ConfigVars): Promise<ConfigVars | null> {
+async function change(
+  context: Editing,
+  file: EditedFile,
+  before: ConfigVars,
+  edited: ConfigVars,
+): Promise<ConfigVars | null> {
   const patch = changesBetween(before, edited);
   const keys = Object.keys(patch);
   if (keys.length === 0) return null;
@@ -105,6 +110,8 @@ async function change(context: Editing, before: ConfigVars, edited: ConfigVars):
     patch,
     removed.length === keys.length ? 'Unsetting' : 'Setting',
     context.flags.site,
+    // Ctrl-C during the wait must not leave the secrets on disk.
+    () => file[Symbol.asyncDispose](),
   );
 }
 

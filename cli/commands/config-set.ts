@@ -22,7 +22,7 @@ export default defineCommand({
   },
   details:
     'Reads stdin only if you give no KEY=value. The input can be an .env file, or the output of `config --json` or `config --shell` from ' +
-    'kith or heroku.',
+    'kith or heroku. On a terminal, waits until the change is in use, or says why it is not. Scripts do not wait.',
   examples: [
     'kith config:set LANG=en_GB.UTF-8 DEBUG=1',
     'kith config:set < .env',

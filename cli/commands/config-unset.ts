@@ -8,6 +8,7 @@ export default defineCommand({
   ofApp: true,
   flags: { site: SITE_VARS_FLAG },
   args: { keys: { is: 'rest', summary: 'names of config vars' } },
+  details: 'On a terminal, waits until the change is in use, or says why it is not. Scripts do not wait.',
   examples: ['kith config:unset DEBUG'],
   async run(context) {
     const { screen, args } = context;

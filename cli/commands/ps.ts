@@ -13,7 +13,9 @@ import { serversOf } from '../lib/data/databases/followers/read-status.ts';
 import { warnOfOutages } from '../lib/data/databases/followers/show-status.ts';
 import { warnOfUnaskedHosts } from '../lib/dynos/unasked-hosts.ts';
 import { shownCommand } from '../../src/lib/text/shown-command.ts';
-import { newestIfKnown, warnOfFailure } from '../lib/deploys/serving-release.ts';
+import { notableReleases, warnOfFailure } from '../lib/deploys/serving-release.ts';
+import { newestReleases } from '../lib/deploys/releases.ts';
+import { VERDICT_RELEASES } from '../../src/api/deploys/verdict.ts';
 import type { CrashResource } from '../../src/api/dynos/crash.ts';
 import { describeDelay } from '../../src/lib/limits/start-delay.ts';
 
@@ -36,13 +38,13 @@ export default defineCommand({
     const app = await context.app();
     const wanted = (type: string): boolean => args.types.length === 0 || args.types.includes(type);
     const path = encodeURIComponent(app);
-    const [dynos, formation, unplaced, usage, servers, release, crashes] = await Promise.all([
+    const [dynos, formation, unplaced, usage, servers, releases, crashes] = await Promise.all([
       api.get(`/apps/${path}/dynos`),
       api.get(`/apps/${path}/formation`),
       api.get(`/kith/apps/${path}/unplaced`),
       usageOf(api, app),
       screen.isJson ? [] : serversOf(api, app),
-      screen.isJson ? undefined : newestIfKnown(context),
+      screen.isJson ? [] : newestReleases(api, `/apps/${path}`, VERDICT_RELEASES).catch(() => []),
       // Older agents keep none.
       screen.isJson ? [] : api.get(`/kith/apps/${path}/crashes`).catch(() => []),
       warnOfUnaskedHosts(context, UNASKED),
@@ -51,7 +53,7 @@ export default defineCommand({
     if (screen.isJson)
       return screen.json(shown.map((dyno) => ({ ...dyno, usage: usage.get(dyno.id) ?? null })));
     warnOfOutages(screen, app, servers);
-    warnOfFailure(screen, release);
+    for (const release of notableReleases(releases)) warnOfFailure(screen, release);
     const missing = unplaced.filter(({ dyno }) => wanted(typeOf(dyno)));
     const types = [
       ...new Set([...shown.map(({ type }) => type), ...missing.map(({ dyno }) => typeOf(dyno))]),

@@ -43,6 +43,6 @@ export default defineCommand({
     screen.heading(`${releaseName(screen, release)} Config vars`);
     screen.line();
     showVars(context, vars);
-    if (release.fallback !== undefined) warnOfFailure(screen, release);
+    if (release.fallback !== undefined || release.warning !== undefined) warnOfFailure(screen, release);
   },
 });

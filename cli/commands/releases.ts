@@ -5,7 +5,7 @@ import { newestVersions, releaseName } from '../lib/deploys/releases.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import { formatMoment } from '../lib/print/time.ts';
 import { hasErrors } from '../../src/outcomes/records/has-errors.ts';
-import { warnOfFailure } from '../lib/deploys/serving-release.ts';
+import { notableReleases, warnOfFailure } from '../lib/deploys/serving-release.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -41,8 +41,7 @@ export default defineCommand({
         formatMoment(release.created_at, world.now()),
       ]),
     );
-    for (const release of releases.filter(({ current, canary }, at) => current || canary || at === 0))
-      warnOfFailure(screen, release);
+    for (const release of notableReleases(releases)) warnOfFailure(screen, release);
     if (hasMore) screen.note('Older releases are not shown. Use --num to see more.');
   },
 });

@@ -5,7 +5,7 @@ import { appLink, projectLink } from '../lib/route.ts';
 import { Heading } from './heading.tsx';
 import type { TabProps } from './props.ts';
 import { pathOf, TABS } from './tabs.ts';
-import { FailedRelease } from './failed-release.tsx';
+import { DoubtfulRelease, FailedRelease } from './failed-release.tsx';
 
 /** On the other tabs, a failed release is only in the line of problems. */
 const ABOUT_RELEASES = new Set(['', 'releases', 'config']);
@@ -54,6 +54,7 @@ export function AppPage({ app, overview, tab }: TabProps & { readonly tab: strin
         )}
       </div>
       {ABOUT_RELEASES.has(pathOf(shown)) && <FailedRelease app={app} />}
+      {ABOUT_RELEASES.has(pathOf(shown)) && <DoubtfulRelease app={app} />}
       <shown.View app={app} overview={overview} />
     </>
   );

@@ -48,3 +48,13 @@ export function FailedRelease({ app, isNamed }: AppProps & { readonly isNamed?: 
     </Notice>
   );
 }
+
+/** Tells of a live release that looks broken, and offers the way back. */
+export function DoubtfulRelease({ app }: AppProps): VNode | null {
+  if (app.release_warning === undefined) return null;
+  return (
+    <Notice tone="warning" message={`${app.release} is live, but may be broken`} hint={app.release_warning}>
+      <div class="remedy">{app.may.roll_back && <RollBack app={app} />}</div>
+    </Notice>
+  );
+}

@@ -11,6 +11,7 @@ import type { AppProps } from './props.ts';
 export function StopOrStart({ app }: AppProps): VNode | null {
   if (!app.may.scale) return null;
   if (isScaledUp(app)) {
+    const held = app.failed_release;
     return (
       <DialogButton
         key="stop"
@@ -21,6 +22,12 @@ export function StopOrStart({ app }: AppProps): VNode | null {
           Nobody can use {app.name} until you start it again. Its volumes, databases and settings stay, and
           its scheduled jobs still run.
         </p>
+        {held?.fallback.state === 'kept' && held.outcome.cause !== 'release_command' && (
+          <p>
+            {held.label} is held back, but {app.name} will start again with that release. To keep{' '}
+            {held.fallback.label}, roll back first.
+          </p>
+        )}
         {app.database_server && <p>Every app with a database on this server stops working too.</p>}
       </DialogButton>
     );

@@ -79,6 +79,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'sim/{cycling,large/*,more-seeds}',
   ],
   deploys: [
+    'cluster/waits',
     'browser/create',
     'deploys/buildpacks/{apt,deno,go,java/builds,nodejs,others,php,python,ruby,versions,web-servers}',
     'deploys/builds/{layout/folders,other-languages}',

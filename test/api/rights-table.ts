@@ -127,6 +127,7 @@ view           read            GET    /apps/:app/releases/:release
 deploy         read-protected  GET    /apps/:app/releases/:release/config-vars
 nothing        -               GET    /apps/:app/releases/:release/output/:secret
 view           read            GET    /kith/apps/:app/releases/:release/last-lines
+view           read            GET    /kith/apps/:app/releases/:release/steadiness
 view           read            GET    /apps/:app/review-app
 deploy         write           POST   /apps/:app/slugs
 view           read            GET    /apps/:app/slugs/:slug

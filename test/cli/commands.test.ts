@@ -19,11 +19,14 @@ const buildpack = (url: string, ordinal = 0) => ({
   buildpack: { url, name: url.replace('urn:buildpack:', '') },
 });
 const newest = 'GET /apps/blog/releases';
-/** Responses to the requests that follow a config var change. */
-const afterChange = (version: number): Readonly<Record<string, Answer>> => ({
-  [newest]: [releaseOf(version)],
-  'GET /apps/blog/formation': [],
-});
+/** A change that makes no release. `config-change.test.ts` has the others. */
+const configChange = (vars: Readonly<Record<string, string>>) => {
+  const [patch, formation] = ['PATCH /apps/blog/config-vars', 'GET /apps/blog/formation'];
+  return {
+    api: { [patch]: vars, [newest]: [releaseOf(7)], [formation]: [] },
+    asks: [newest, patch, newest, 'GET /kith/apps/blog/config-in-use', formation],
+  };
+};
 
 /** One case per command: API responses, expected requests and expected output. */
 const CONFIG_READS = ['GET /apps/blog/config-vars', 'GET /kith/apps/blog/config-in-use'];
@@ -140,10 +143,10 @@ const CASES: readonly {
   { line: 'config:get toString', asks: CONFIG_READS, api: { 'GET /apps/blog/config-vars': {} }, shows: '\n' },
   {
     line: 'config:set A=1 B=x=y',
-    api: { 'PATCH /apps/blog/config-vars': { A: '1', B: 'x=y', OLD: 'o' }, ...afterChange(7) },
+    ...configChange({ A: '1', B: 'x=y', OLD: 'o' }),
     sends: { 'PATCH /apps/blog/config-vars': { A: '1', B: 'x=y' } },
     shows: 'A: 1\nB: x=y\n',
-    says: 'Setting A, B and restarting ⬢ blog... done, v7\n',
+    says: 'Setting A, B on ⬢ blog... unchanged\n',
   },
   {
     line: 'config:set A',
@@ -154,14 +157,14 @@ const CASES: readonly {
   {
     line: 'config:set',
     stdin: '\uFEFF# mine\r\nA=1\r\nB="x y"\r\n',
-    api: { 'PATCH /apps/blog/config-vars': { A: '1', B: 'x y' }, ...afterChange(7) },
+    ...configChange({ A: '1', B: 'x y' }),
     sends: { 'PATCH /apps/blog/config-vars': { A: '1', B: 'x y' } },
     shows: 'A: 1\nB: x y\n',
   },
   {
     line: 'config:set',
     stdin: '{\n  "A": "C:\\\\x = y",\n  "B": "it\'s\\n"\n}\n',
-    api: { 'PATCH /apps/blog/config-vars': {}, ...afterChange(7) },
+    ...configChange({}),
     sends: { 'PATCH /apps/blog/config-vars': { A: 'C:\\x = y', B: "it's\n" } },
   },
   { line: 'config:set', stdin: '{"A": 1}', api: {}, status: 2, says: /the value of "A" is not a string/ },
@@ -176,9 +179,9 @@ const CASES: readonly {
   { line: 'config:set 1A=x', api: {}, status: 2, says: /"1A" is not a valid config var name/ },
   {
     line: 'config:unset A B',
-    api: { 'PATCH /apps/blog/config-vars': {}, ...afterChange(8) },
+    ...configChange({}),
     sends: { 'PATCH /apps/blog/config-vars': { A: null, B: null } },
-    says: 'Unsetting A, B and restarting ⬢ blog... done, v8\n',
+    says: 'Unsetting A, B on ⬢ blog... unchanged\n',
   },
   {
     line: 'ps:scale',
@@ -786,8 +789,10 @@ test.each(CASES)('kith $line', async ({ line, stdin, api, asks, sends = {}, show
   for (const [route, answer] of Object.entries(api)) stub.on(route, answer);
   const ran = await kith(stub, line, stdin);
   expect({ status: ran.status, stderr: ran.stderr }).toMatchObject({ status });
-  // The stub gathers no evidence, like an older agent.
-  expect(stub.asked.filter((route) => !route.includes('/evidence?'))).toEqual(asks ?? Object.keys(api));
+  // The stub gathers no evidence, like an older agent, and shows a rollback no config vars.
+  const isOptional = (route: string): boolean =>
+    route.includes('/evidence?') || (line.startsWith('rollback') && route.endsWith('/config-vars'));
+  expect(stub.asked.filter((route) => !isOptional(route))).toEqual(asks ?? Object.keys(api));
   for (const [route, body] of Object.entries(sends)) expect(stub.sent(route).body).toEqual(body);
   if (typeof shows === 'string') expect(ran.stdout).toBe(shows);
   if (shows instanceof RegExp) expect(ran.stdout).toMatch(shows);

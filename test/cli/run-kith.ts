@@ -8,6 +8,8 @@ export type RunOptions = {
   readonly env?: Readonly<Record<string, string>>;
   readonly stdin?: string;
   readonly cwd?: string;
+  /** Whether stdout is a terminal. */
+  readonly isTerminal?: boolean;
 };
 
 /** A fixed clock (2026-01-02 12:00 UTC), so that texts such as "3m ago" are predictable. */
@@ -18,7 +20,7 @@ export const NOWHERE = '/nonexistent';
 export function fakeWorld(options: RunOptions = {}): World & { text: (of: 'stdout' | 'stderr') => string } {
   const stdin = new PassThrough();
   stdin.end(options.stdin ?? '');
-  const stdout = new PassThrough();
+  const stdout = Object.assign(new PassThrough(), options.isTerminal === true && { isTTY: true });
   const stderr = new PassThrough();
   return {
     env: {

@@ -71,9 +71,7 @@ export class Peer {
    * Runs the CLI without throwing on failure. `cwd` defaults to `/`, because the CLI adds git remotes in a checkout.
    */
   tryKith(args: readonly string[], options: Parameters<typeof kith>[2] = {}): Promise<Ran> {
-    // The CLI reads this setting too.
-    const env = { KITH_STEADY_SECONDS: this.#env['KITH_STEADY_SECONDS'] ?? '', ...options.env };
-    return kith(this.dir, args, { cwd: '/', withinMs: 240_000, ...this.#installation, ...options, env });
+    return kith(this.dir, args, { cwd: '/', withinMs: 240_000, ...this.#installation, ...options });
   }
 
   async json<T>(args: readonly string[], options: Parameters<typeof kith>[2] = {}): Promise<T> {

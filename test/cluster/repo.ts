@@ -67,7 +67,7 @@ export class Repo {
   async startPush(
     peer: Peer,
     app: string,
-    onLine: (line: string) => void,
+    onLine: (line: string, interrupt: () => void) => void,
     { token } = { token: peer.token },
   ): Promise<string> {
     const push = spawn('git', [...AS_KITH, 'push', `${peer.api}/${app}.git`, 'HEAD:main'], {
@@ -75,11 +75,14 @@ export class Repo {
       env: { ...process.env, ...this.#env({ token }) },
       stdio: ['ignore', 'ignore', 'pipe'],
       signal: AbortSignal.timeout(PUSH_MS),
+      detached: true,
     });
+    // Like Ctrl-C, this also reaches git's helper for HTTP.
+    const interrupt = (): void => void (push.pid !== undefined && process.kill(-push.pid, 'SIGINT'));
     const said: string[] = [];
     createInterface({ input: push.stderr }).on('line', (line) => {
       said.push(line);
-      onLine(line);
+      onLine(line, interrupt);
     });
     await once(push, 'close');
     return said.join('\n');

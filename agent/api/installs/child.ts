@@ -86,8 +86,7 @@ function confinement(workDir: string | undefined): readonly string[] {
 function environment(order: Order, workDir: string | undefined): NodeJS.ProcessEnv {
   if (order.tag === 'catalogue') return {};
   const { env } = process;
-  if (order.tag === 'install')
-    return { TMPDIR: workDir, TZ: order.body.time_zone, KITH_STEADY_SECONDS: env['KITH_STEADY_SECONDS'] };
+  if (order.tag === 'install') return { TMPDIR: workDir, TZ: order.body.time_zone };
   const inherited = Object.entries(env).filter(([name]) => INHERITED_BY_UPGRADE.test(name));
   return { ...Object.fromEntries(inherited), HOME: workDir, TMPDIR: workDir };
 }

@@ -79,6 +79,7 @@ import { portRoutes } from './ports.ts';
 import { publishedPortRoutes } from './published-ports.ts';
 import { serviceNameRoutes } from './service-names.ts';
 import { promotionRoutes } from './promotions.ts';
+import { steadinessRoutes } from './steadiness.ts';
 import { releaseRoutes } from './releases.ts';
 import { repositoryRoutes } from './repositories.ts';
 import { schemaRoutes } from './schema.ts';
@@ -105,6 +106,7 @@ const RESOURCES: readonly Route[] = [
   ...appRoutes,
   ...configVarRoutes,
   ...releaseRoutes,
+  ...steadinessRoutes,
   ...repositoryRoutes,
   ...webhookRoutes,
   ...imageRoutes,

@@ -10,7 +10,7 @@ import {
 } from '../../../src/api/dynos/formation.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { formationEndpoints } from '../../../src/api/endpoints/formation.ts';
-import { FORMAT_WITH_UPKEEP } from '../../../src/ledger/format.ts';
+import { FORMAT_WITH_LAST_WORD, FORMAT_WITH_UPKEEP } from '../../../src/ledger/format.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -26,6 +26,10 @@ import { peerNamed } from './backup-schedules.ts';
 import { formationAsGiven, givenSize, sizeKey } from '../../../src/api/as-given.ts';
 import { dynoSizeResource } from '../../../src/api/dynos/dyno-sizes.ts';
 import { DYNO_SIZES } from '../../../src/dyno-sizes.ts';
+import { quantityOf } from '../../../src/ledger/apps/placement-rules.ts';
+import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
+import { heldRelease } from '../../../src/outcomes/records/fallback.ts';
+import { haveUpgraded } from '../../../src/upgraded.ts';
 import { idleSize } from '../../../src/api/idle-settings.ts';
 
 export const formationRoutes = [
@@ -111,9 +115,23 @@ async function change(request: ApiRequest, asked: readonly Update[]): Promise<re
   }
   if (updates.some(scales)) await scale(request, app, updates.filter(scales));
   return updates.map(({ type, size }) => {
-    const warnings = size === undefined ? [] : idleSize(request.app(), type as ProcessType);
+    const warnings = [
+      ...(size === undefined ? [] : idleSize(request.app(), type as ProcessType)),
+      ...heldBackWarning(request, app, type as ProcessType),
+    ];
     return { ...show(request, request.app(), type as ProcessType), ...(warnings.length > 0 && { warnings }) };
   });
+}
+
+/** @param before the app before it was scaled */
+function heldBackWarning(request: ApiRequest, before: App, type: ProcessType): readonly string[] {
+  const [held, serving] = [heldRelease(before), currentRelease(before)];
+  const isStopped = quantityOf(before, type) > 0 && quantityOf(request.app(), type) === 0;
+  if (!held || !serving || !isStopped || !haveUpgraded(request.peers(), FORMAT_WITH_LAST_WORD)) return [];
+  return [
+    `${held.label} is held back, but ${type} will come back with that release when you scale it up\n` +
+      `To keep the code of ${serving.label}, roll back first: kith rollback -a ${before.name}`,
+  ];
 }
 
 function withSize(request: ApiRequest, update: Update): Update {

@@ -17,7 +17,7 @@ import { linksOf } from '../../../src/ledger/sites/links.ts';
 import { listedDynos } from '../../../src/api/dynos/autosleep.ts';
 import { reportedSleep } from '../../../src/lib/reports/reported-sleep.ts';
 import { concerns } from '../../../src/api/servers/watched-servers.ts';
-import { newestOutcome, outcomeOf } from '../../../src/outcomes/records/outcome-of.ts';
+import { newestOutcome, outcomeOf, warningOf } from '../../../src/outcomes/records/outcome-of.ts';
 import { directUrl } from '../../../src/api/routing/direct-url.ts';
 import { typeMountsOf } from '../../../src/api/dynos/type-mounts.ts';
 import { haveUpgraded } from '../../../src/upgraded.ts';
@@ -118,9 +118,11 @@ function failureOf(app: App): Pick<AppOverview, 'release_failed' | 'failed_relea
   return { release_failed: true, ...(details && { failed_release: details }) };
 }
 
-function answersOf(app: App): Pick<AppOverview, 'release_errors' | 'awaits_answer'> {
+function answersOf(app: App): Pick<AppOverview, 'release_errors' | 'release_warning' | 'awaits_answer'> {
   const release = currentRelease(app);
   if (release !== undefined && awaitsAnswer(app, release)) return { awaits_answer: true };
+  const warning = release && warningOf(app, release);
+  if (warning !== undefined) return { release_warning: warning.reason };
   const outcome = release && outcomeOf(app, release);
   return hasErrors(outcome) ? { release_errors: outcome.reason } : {};
 }

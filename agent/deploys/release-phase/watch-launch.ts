@@ -1,12 +1,13 @@
 import { parseSlotKey } from '../../../src/ids.ts';
-import { dynoResource, runningDynos, type DynoResource } from '../../../src/api/dynos/dyno.ts';
-import { lookAtLaunch } from '../../../src/api/deploys/launch.ts';
+import { runningDynos, type DynoResource } from '../../../src/api/dynos/dyno.ts';
+import { describeMigration, lookAtLaunch } from '../../../src/api/deploys/launch.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { describeUnplaced } from '../../../src/api/dynos/slot-dyno.ts';
 import { nameApp } from '../../../src/lib/text/name-app.ts';
 import {
   awaitsStandby,
   describeLastLines,
+  describeWarning,
   VERDICT_RELEASES,
   verdictOn,
   type Verdict,
@@ -20,6 +21,7 @@ import { newestReleases } from '../../../src/ledger/releases/release-history.ts'
 import { servesWeb } from '../../../src/outcomes/records/must-answer.ts';
 import { unkeptLines, unkeptResources } from '../../../src/api/data/unkept.ts';
 import type { UnkeptFiles } from '../../../src/interfaces/unkept-files.ts';
+import { shownDynos } from '../../../src/peer/dynos/shown-dynos.ts';
 import { addDelay } from '../../../src/lib/limits/start-delay.ts';
 
 /** The report also depends on elapsed time, so recheck even without a change of state. */
@@ -36,6 +38,8 @@ export type WatchParts = Pick<Releases, 'lastLines'> & {
 type Sight = {
   readonly app: App;
   readonly release: Release;
+  /** The pushed release. The verdict may be about a later one with its code. */
+  readonly own: ReleaseResource;
   readonly verdict: Verdict;
   readonly dynos: readonly DynoResource[];
 };
@@ -82,17 +86,19 @@ export async function watchLaunch(
     return isOver || givesWay;
   });
   if (ended === null) return true;
-  const { app, release, verdict } = ended;
+  const { app, release, own, verdict } = ended;
   if (verdict.tag === 'failed')
     for (const line of describeLastLines(release.label, await parts.lastLines(app.id, release.id)))
       print(line);
   say(app, ending);
+  if (verdict.tag === 'failed') for (const line of describeMigration(own)) print(` !     ${line}`);
   if (verdict.tag !== 'done') return verdict.release.undeployed !== true;
-  await until(({ dynos }, passedMs) => !awaitsStandby(verdict.release, dynos, passedMs));
+  const last = await until(({ dynos }, passedMs) => !awaitsStandby(verdict.release, dynos, passedMs));
   const found = (await parts.unkept?.look(app.id)) ?? [];
   for (const line of unkeptLines(unkeptResources(app, found), 'after')) print(` !     ${line}`);
   if (servesWeb(app, release)) print(`${parts.urlToOpen(app)} deployed to Kith`);
   print('Verifying deploy... done.');
+  for (const line of describeWarning((last ?? ended).verdict.release)) print(` !     ${line}`);
   return true;
 }
 
@@ -109,8 +115,10 @@ function sightOf({ localPeer }: WatchParts, pushed: PushedRelease): Sight | null
     .toArray();
   const verdict = verdictOn(show(own), latest.map(show));
   const release = latest.find(({ id }) => releaseUuid(id) === verdict.release.id) ?? own;
-  const dynos = runningDynos(app, localPeer.peers())
-    .filter(({ index }) => index !== null)
-    .map((dyno) => ({ ...dynoResource(view, app, dyno), port: dyno.port ?? null }));
-  return { app, release, verdict, dynos };
+  const running = runningDynos(app, localPeer.peers()).filter(({ index }) => index !== null);
+  const dynos = shownDynos(view, app, localPeer.peers(), running).map((dyno, at) => ({
+    ...dyno,
+    port: running[at]?.port ?? null,
+  }));
+  return { app, release, own: show(own), verdict, dynos };
 }

@@ -6,15 +6,13 @@ import type { Context } from '../line/context.ts';
 import { patchSiteVars } from '../sites/site-vars.ts';
 import { newestReleases } from './releases.ts';
 import { isDotted, realName, storedName, withRealNames } from '../../../src/lib/settings/dotted-names.ts';
-import { warnOfFailedCode } from './serving-release.ts';
+import { changeReleases, firstWithChange, followChange } from './config-change.ts';
 
 export type ConfigVars = Readonly<Record<string, string>>;
 
-/** Several quick changes may follow a failed release before any of them has an outcome. */
-const RELEASES_SEARCHED = 10;
-
 /**
- * Applies a patch (null removes a config var) and reports the new release.
+ * Applies a patch (null removes a config var), and says whether it is in use. On a terminal, it waits for that.
+ * @param onSaved runs before the wait, which the user may interrupt
  * @returns all config vars afterwards
  */
 export async function patchConfig(
@@ -22,6 +20,7 @@ export async function patchConfig(
   patch: Readonly<Record<string, string | null>>,
   verb: 'Setting' | 'Unsetting',
   site?: string,
+  onSaved?: () => Promise<void>,
 ): Promise<ConfigVars> {
   const { api, screen } = context;
   // Check sizes here: a peer rejects requests over 1 MiB without reading them, so it could not name the config var.
@@ -31,25 +30,23 @@ export async function patchConfig(
   const app = await context.app();
   const appPath = await context.appPath();
   const names = Object.keys(patch).map(realName).join(', ');
+  const [before] = await newestReleases(api, appPath, 1).catch(() => []);
   const { vars, releases } = await screen.progress(
-    `${verb} ${names} and restarting ${screen.app(app)}`,
+    `${verb} ${names} on ${screen.app(app)}`,
     async () => ({
       vars: await api.patch(`${appPath}/config-vars`, patch),
-      releases: screen.isJson ? [] : await newestReleases(api, appPath, RELEASES_SEARCHED),
+      releases: await changeReleases(context).catch(() => []),
     }),
-    (done) => `done, ${done.releases[0]?.label ?? 'no release'}`,
+    (saved) => {
+      const made = firstWithChange(saved.releases);
+      if (made === undefined) return 'saved';
+      return saved.releases[0]?.id === before?.id ? 'unchanged' : `saved as ${made.label}`;
+    },
   );
-  const [made] = releases;
-  warnOfFailedCode(screen, releases);
-  if (made?.status === 'pending') {
-    screen.note(
-      `Release command executing: this change takes effect once it succeeds. See kith releases:output ${made.label} -a APP`,
-    );
-  }
-  if (made?.canary !== undefined)
-    screen.warn('Only the canary has this change until you run `kith ps:canary --promote -a APP`');
+  await onSaved?.();
   if (verb === 'Setting' && Object.keys(patch).some(isDotted))
     screen.note('Names with dots or dashes reach only dynos that run an image, on agents with format 10');
+  await followChange(context, Object.keys(patch), releases, releases[0]?.id !== before?.id);
   await noteChange(context, patch);
   return vars;
 }

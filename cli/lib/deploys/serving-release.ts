@@ -2,18 +2,26 @@
 import { describeUnused } from '../../../src/api/deploys/config-in-use.ts';
 import { describeFallback } from '../../../src/api/deploys/describe-fallback.ts';
 import type { ReleaseResource } from '../../../src/api/deploys/release.ts';
+import { describeWarning } from '../../../src/api/deploys/verdict.ts';
 import type { DynoResource } from '../../../src/api/dynos/dyno.ts';
 import { describeErrors, hasErrors } from '../../../src/outcomes/records/has-errors.ts';
 import type { Context } from '../line/context.ts';
 import type { Screen } from '../print/screen.ts';
 import { newestReleases, releaseName } from './releases.ts';
 
+/** The releases that a warning may be about: the newest, the current one and the canary. */
+export function notableReleases(newestFirst: readonly ReleaseResource[]): readonly ReleaseResource[] {
+  return newestFirst.filter(({ current, canary }, at) => current || canary || at === 0);
+}
+
 export async function newestIfKnown(context: Context): Promise<ReleaseResource | undefined> {
   const [release] = await newestReleases(context.api, await context.appPath(), 1).catch(() => []);
   return release;
 }
 
+/** Also tells of a live release that looks broken. */
 export function warnOfFailure(screen: Screen, release: ReleaseResource | undefined): void {
+  if (release?.warning !== undefined) screen.warn(describeWarning(release).join('\n'));
   if (release?.outcome?.state !== 'failed') return;
   const { app, outcome, fallback, canary } = release;
   const [label, { reason }] = [releaseName(screen, release), outcome];
@@ -44,30 +52,4 @@ export async function warnOfUnusedVars(context: Context, keys?: readonly string[
     context.screen.warn(
       [...describeUnused({ ...inUse, unused }), 'See why: kith releases -a APP'].join('\n'),
     );
-}
-
-/** A config change has the code of the release before it, even if that has failed. @param releases newest first */
-export function warnOfFailedCode(screen: Screen, [made, ...earlier]: readonly ReleaseResource[]): void {
-  if (made?.fallback === undefined) return;
-  const { label, slug, fallback, outcome } = made;
-  // The values were already set, so Kith made no release.
-  if (outcome?.state === 'failed') {
-    screen.warn(`The changes since ${fallback.label} are not in use yet`);
-    return warnOfFailure(screen, made);
-  }
-  const deploy = earlier.find((each) => each.inherits_code !== true);
-  if (made.inherits_code === true && deploy?.status === 'failed' && deploy.slug?.id !== slug?.id)
-    screen.warn(
-      `${label} keeps the former code, because the release command of ${deploy.label} failed\n` +
-        `To try the new code with this change: kith releases:retry ${deploy.label} -a APP`,
-    );
-  const failed = earlier.find(
-    (each) =>
-      each.version > fallback.version && each.outcome?.state === 'failed' && each.slug?.id === slug?.id,
-  );
-  if (failed === undefined) return;
-  screen.warn(
-    `${label} builds on ${failed.label}, which failed. This change is in use only once ${label} is live\n` +
-      'To check: kith releases -a APP',
-  );
 }

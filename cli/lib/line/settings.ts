@@ -1,5 +1,3 @@
-import { STEADY_MS } from '../../../src/outcomes/limits.ts';
-
 /** `help` ends with the default in brackets, as for the agent's settings. */
 export type Setting = { readonly flag?: string; readonly env?: string; readonly help: string };
 
@@ -22,7 +20,7 @@ export const CLI_SETTINGS: readonly Setting[] = [
   { flag: 'json', help: 'print the API resource as JSON [off]' },
   {
     env: 'KITH_STEADY_SECONDS',
-    help: `seconds that dynos must stay up before a command reports success [${STEADY_MS / 1_000}]`,
+    help: "seconds that dynos must stay up before a command reports success [the agent's setting]",
   },
   { env: 'KITH_BACKUP_PASSPHRASE', help: 'passphrase of backups [read from a prompt or stdin]' },
   {

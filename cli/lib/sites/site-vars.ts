@@ -28,7 +28,9 @@ export async function patchSiteVars(
   const vars = await screen.progress(
     `${verb} ${keys.map(realName).join(', ')} for ${screen.app(await context.app())} at ${site}`,
     () => api.patch(path, patch),
+    () => 'saved',
   );
+  screen.note('The change is in use once the site has deployed it. To check: kith sites');
   const shared = keys.filter((key) => patch[key] === null && Object.hasOwn(vars, key));
   if (shared.length > 0)
     screen.note(`The site now gets the app's value of ${shared.map(realName).join(', ')}`);

@@ -31,3 +31,14 @@ export function describeUnused({ release, unused }: ConfigInUseResource): readon
     ...(removed.length > 0 ? [`${release.label} still serves with the removed ${removed.join(', ')}`] : []),
   ];
 }
+
+/** Names what a rollback does to the config vars. It never shows a value. */
+export function describeTakenBack(before: ConfigVars, after: ConfigVars): readonly string[] {
+  const byEffect = Map.groupBy(unusedChanges(after, [before]), ({ name, change }) => {
+    if (change === 'removed') return 'removes';
+    return Object.hasOwn(before, name) ? 'restores the earlier value of' : 'brings back the removed';
+  });
+  return [...byEffect].map(
+    ([effect, changes]) => `The rollback ${effect} ${changes.map(({ name }) => realName(name)).join(', ')}`,
+  );
+}

@@ -10,6 +10,7 @@ import { checkFailure, describeCrash } from '../../outcomes/judge/hopeless-dynos
 import type { ProcessType } from '../../ids.ts';
 import { describeVerdict, OUTCOME_MS_MAX, type Verdict } from './verdict.ts';
 import { BOOT_TIMEOUT_MS, slugTimeoutsOf } from '../../ledger/containers/slug-timeouts.ts';
+import type { ReleaseResource } from './release.ts';
 import { describeDelay } from '../../lib/limits/start-delay.ts';
 
 /** Fetching the slug comes before the time that a dyno has to listen on $PORT. */
@@ -74,7 +75,11 @@ export function lookAtLaunch(
       lines: [...found, `Waiting until ${release.label} ${goal}, or Kith gives up on it...`],
     };
   }
-  if (late.length === 0) return { isOver: false, lines: [up, 'Checking that all dynos stay up...'] };
+  if (late.length === 0) {
+    const serves = canary === null && hasTakenOver(mine, dynos);
+    const news = `${release.label} ${types.includes('web') ? 'serves' : 'runs'} now. You can interrupt this wait with Ctrl-C: Kith goes on checking.`;
+    return { isOver: false, lines: [up, 'Checking that all dynos stay up...', ...(serves ? [news] : [])] };
+  }
   const delayed = mine.find((dyno) => dyno.waiting_for !== undefined);
   if (delayedMs >= PATIENCE_MS && !mine.some((dyno) => dyno.last_end) && delayed?.waiting_for !== undefined)
     return {
@@ -87,6 +92,26 @@ export function lookAtLaunch(
       ? explainWait(late, app, release)
       : `${crashed.name} ${crashed.last_end}. Trying again...`;
   return { isOver: false, lines: isPatient ? [] : [checks.length > 0 ? explainChecks(late, mine) : wait] };
+}
+
+/** What a failed deploy has left behind. Empty unless it had a release command, and older code has run on the data. */
+export function describeMigration(release: ReleaseResource): readonly string[] {
+  const { label, status, output_stream_url: output, fallback, inherits_code: isOldCode } = release;
+  if (output === null || fallback === undefined || isOldCode) return [];
+  return [
+    status === 'failed'
+      ? `If the release command of ${label} changed any data before it failed, that change has stayed`
+      : `The release command of ${label} has run, so any migration that it made has stayed. Kith does not undo it`,
+  ];
+}
+
+/** Whether the release's dynos are sound, and no visitor gets another release. */
+function hasTakenOver(mine: readonly DynoResource[], all: readonly DynoResource[]): boolean {
+  const serves = ({ state, standby }: DynoResource): boolean => state === 'up' && standby !== true;
+  return (
+    mine.every((dyno) => serves(dyno) && !dyno.crashes) &&
+    !all.some((dyno) => serves(dyno) && !mine.includes(dyno))
+  );
 }
 
 function whyIdle({ slug }: Release): string {

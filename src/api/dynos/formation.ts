@@ -25,7 +25,7 @@ export type FormationResource = PlacementRules & {
   readonly stopped_quantity?: number;
   /** Kith extension, present on `web` during a canary. */
   readonly canary?: CanaryResource;
-  /** Only after a change that has opened a way in, or has set a size that does not apply. */
+  /** Only after a change that has opened a way in, set a size that does not apply, or stopped a type while a release is held back. */
   readonly warnings?: readonly string[];
   readonly created_at: string;
   readonly updated_at: string;

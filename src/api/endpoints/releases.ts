@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { get, json, post } from '../endpoint.ts';
 import { label } from '../fields.ts';
 import type { ReleaseResource } from '../deploys/release.ts';
+import type { SteadinessResource } from '../deploys/steadiness.ts';
 import type { LastLinesResource } from '../deploys/verdict.ts';
 
 /** Pass `release` for a rollback, or `slug` to release one of the app's slugs. */
@@ -11,6 +12,13 @@ const create = z.object({
   description: label(1_000).optional(),
   /** Kith extension, with `slug`: the release runs even if its dynos fail. */
   force: z.boolean().optional(),
+});
+
+export const steadinessQuery = z.object({
+  /** Any text that is the same for all requests of one wait. The agent then adds up what it sees. */
+  wait: z.string().max(100).optional(),
+  type: z.string().optional(),
+  seconds: z.coerce.number().min(0).optional(),
 });
 
 export const releaseEndpoints = {
@@ -34,6 +42,12 @@ export const releaseEndpoints = {
     title: 'Show the last output of the dyno that made a release fail',
     needs: 'view',
     result: json<LastLinesResource>(),
+  }),
+  /** The query is `steadinessQuery`. */
+  steadiness: get('/kith/apps/:app/releases/:release/steadiness', {
+    title: "Show whether a release's dynos are up and stay up",
+    needs: 'view',
+    result: json<SteadinessResource>(),
   }),
   output: get('/apps/:app/releases/:release/output/:secret', {
     title: 'Stream the output of a release command',

@@ -78,6 +78,8 @@ export type AppOverview = {
   };
   /** The reason, if the current release runs but answers with errors. */
   readonly release_errors?: string;
+  /** The reason, if the current release is live but looks broken. */
+  readonly release_warning?: string;
   /** Present while the current release has yet to show that it answers as well as those before it. */
   readonly awaits_answer?: true;
   /** The current release's label, e.g. `v5`. */

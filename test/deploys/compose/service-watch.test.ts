@@ -1,7 +1,19 @@
 import { expect, test } from 'vitest';
-import { UNSEEN } from '../../../src/outcomes/judge/steadiness.ts';
-import { isRepeating, SUCCESS } from '../../../cli/lib/deploys/compose/apply/service-watch.ts';
-import type { DynoResource } from '../../../src/api/dynos/dyno.ts';
+import { isRepeating, type ServiceWatch } from '../../../cli/lib/deploys/compose/apply/service-watch.ts';
+import { dynoOf, releaseOf } from '../../cli/resources.ts';
+
+const SUCCESS = 'exited with status 0';
+
+const watchOf = (type: string, end: string, hasBeenUp: boolean): ServiceWatch => ({
+  app: 'sync',
+  mayEnd: false,
+  hasBeenUp,
+  dynos: [dynoOf({ type, name: `${type}.1`, state: 'crashed', last_end: end })],
+  wanted: 1,
+  state: 'starting',
+  release: releaseOf(7),
+  look: () => Promise.reject(new Error('No further look is needed')),
+});
 
 test.each([
   ['worker', SUCCESS, true, true],
@@ -9,8 +21,14 @@ test.each([
   ['worker', 'exited with status 1', true, false],
   ['web', SUCCESS, true, false],
 ])('a %s dyno that %s (seen up: %s) repeats a job: %s', (type, end, hasBeenUp, expected) => {
-  const dynos = [{ type, name: `${type}.1`, state: 'crashed', last_end: end } as DynoResource];
-  const goal = { release: '', formation: [{ type, quantity: 1 }], steadyMs: 10_000, isPatient: true };
-  const steadiness = UNSEEN;
-  expect(isRepeating({ app: 'sync', mayEnd: false, hasBeenUp, dynos, goal, steadiness })).toBe(expected);
+  expect(isRepeating(watchOf(type, end, hasBeenUp))).toBe(expected);
+});
+
+test('a worker that ends does not end the wait while its release may go back', () => {
+  const release = {
+    ...releaseOf(7),
+    outcome: { state: 'pending', cause: null, reason: null },
+    fallback: { id: 'r6', version: 6, label: 'v6', state: 'ready' },
+  } as const;
+  expect(isRepeating({ ...watchOf('worker', SUCCESS, true), release })).toBe(false);
 });

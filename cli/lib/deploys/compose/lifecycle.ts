@@ -7,6 +7,7 @@ import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { COMPLETED_VAR } from '../../../../src/lib/settings/compose-marker.ts';
 import { mustFindProjectApps } from './apply/project-apps.ts';
+import { printWarnings } from '../../print/print-warnings.ts';
 import { stopApp, waitUntilSteady } from './apply/wait.ts';
 import { offerRestore } from '../../data/app-trash.ts';
 import { orAbsent } from '../../api/or-absent.ts';
@@ -54,9 +55,12 @@ export async function destroyProject(context: Context, name: string): Promise<vo
   await destroyApps(context, name, apps, await sharesAmong(context.api, apps));
 }
 
-export async function stopApps(context: Context, apps: readonly string[]): Promise<void> {
+export async function stopApps(context: Context, apps: readonly string[], mayReturn = true): Promise<void> {
   const { screen } = context;
-  for (const app of apps) await screen.progress(`Stopping ${screen.app(app)}`, () => stopApp(context, app));
+  for (const app of apps) {
+    const stopped = await screen.progress(`Stopping ${screen.app(app)}`, () => stopApp(context, app));
+    if (mayReturn) for (const entry of stopped) printWarnings(screen, entry);
+  }
 }
 
 /** They go to the trash in one step, so an interruption leaves the project whole. */
@@ -67,7 +71,7 @@ export async function destroyApps(
   shares: readonly VolumeShareResource[],
 ): Promise<void> {
   const { api, screen } = context;
-  await stopApps(context, apps);
+  await stopApps(context, apps, false);
   const trashed = await orAbsent(api.post('/kith/trash/apps', { project, apps: [...apps] }));
   // An older agent destroys one app at a time, and only if it shares nothing.
   if (trashed === null) for (const { app, id } of shares) await api.delete(sharesPath(app.name, id));

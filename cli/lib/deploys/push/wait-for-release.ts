@@ -5,12 +5,14 @@ import {
   awaitsStandby,
   describeLastLines,
   describeVerdict,
+  describeWarning,
   isKeptBack,
   OUTCOME_MS_MAX,
   VERDICT_RELEASES,
   verdictOn,
   type Verdict,
 } from '../../../../src/api/deploys/verdict.ts';
+import { describeMigration } from '../../../../src/api/deploys/launch.ts';
 import { hasErrors } from '../../../../src/outcomes/records/has-errors.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
@@ -62,6 +64,7 @@ export async function waitForRelease(
   if (verdict.tag === 'done') await waitForStandby(context, verdict.release);
   else if (mustBeLive(verdict)) throw await explainVerdict(context, verdict);
   else warnOf(context, await explainVerdict(context, verdict));
+  if (verdict.release.warning !== undefined) screen.warn(describeWarning(verdict.release).join('\n'));
   return verdict.release;
 }
 
@@ -127,7 +130,8 @@ export async function explainVerdict({ api, screen }: Context, verdict: Verdict)
   const hints = screen.hasWayBack
     ? [...(fallbackStory(verdict.release)?.state ?? []), `See why: kith logs -a ${app.name}`]
     : steps;
-  return new CliError(message, { hint: hints.join('\n') });
+  const stayed = verdict.tag === 'failed' ? describeMigration(verdict.release) : [];
+  return new CliError(message, { hint: [...hints, ...stayed].join('\n') });
 }
 
 export function warnOf({ screen }: Context, { message, hint }: CliError): void {

@@ -9,6 +9,8 @@ import {
   versionsIn,
   isHeldBack,
 } from '../../../../src/api/updates/way-back.ts';
+import type { ConfigVars } from '../../../../src/api/config-vars.ts';
+import { describeTakenBack } from '../../../../src/api/deploys/config-in-use.ts';
 import { followRelease } from '../push/follow-release.ts';
 import { CliError } from '../../line/cli-error.ts';
 import { askYesOrNo, confirm } from '../../line/confirm.ts';
@@ -119,12 +121,15 @@ async function rollBackCode(context: Context, { target, skipped, replaced, held 
     screen.note(describeSkip(skipped.map((each) => ({ ...each, label: nameOf(each) }))));
   if (!screen.isJson && target.outcome?.state === 'failed')
     screen.warn(`${nameOf(target)} has failed before. For other releases, see \`kith releases -a APP\``);
+  const nameVars = await watchVars(context);
   const made = await screen.progress(
     `Rolling back ${screen.app(app)} to ${screen.paintErr.green(nameOf(target))}`,
     () => api.post(`${appPath}/releases`, { release: target.id }),
     (release) => `done, ${releaseName(screen, release)}`,
   );
-  const ended = await waitIfStrict(context, await followRelease(context, appPath, made));
+  const released = await followRelease(context, appPath, made);
+  await nameVars();
+  const ended = await waitIfStrict(context, released);
   if (screen.isJson) return screen.json(ended);
   if (ended.outcome?.state === 'live') screen.note(`${nameOf(ended)} is live`);
   const undo =
@@ -132,6 +137,18 @@ async function rollBackCode(context: Context, { target, skipped, replaced, held 
       ? ''
       : `\nTo undo it, run: kith rollback ${nameOf(replaced)} -a APP`;
   screen.warn(`Rollback affects code and config vars. Databases and volumes stay as they are.${undo}`);
+}
+
+/** Returns a function that names the config vars which have changed since. It is silent if the user may not read them. */
+async function watchVars(context: Context): Promise<() => Promise<void>> {
+  const path = await context.appPath('/config-vars');
+  const read = (): Promise<ConfigVars | null> => context.api.get(path).catch(() => null);
+  const before = await read();
+  return async () => {
+    const after = before && (await read());
+    const lines = before && after ? describeTakenBack(before, after) : [];
+    if (lines.length > 0) context.screen.warn(lines.join('\n'));
+  };
 }
 
 async function rollBackData(
@@ -161,7 +178,9 @@ async function returnTo(
   { backsUp }: RollbackWish,
 ): Promise<void> {
   const { screen } = context;
+  const nameVars = await watchVars(context);
   const replaced = await goBack(context, await context.app(), point.id, backsUp);
+  await nameVars();
   if (screen.isJson) screen.json({ restored: point.id, restore_point: replaced });
   else screen.line(`${name} is back at ${point.created_at}, with its data: ${versionsIn(point)}`);
 }

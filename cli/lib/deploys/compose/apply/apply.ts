@@ -33,11 +33,7 @@ export async function applyChanges(
   }
   await waitUntilSteady(
     context,
-    all.map(({ service: { app, mayEnd }, early, late }) => ({
-      app,
-      mayEnd,
-      isUnchanged: early.length + late.length === 0,
-    })),
+    all.map(({ service: { app, mayEnd } }) => ({ app, mayEnd })),
   );
   return 'done';
 }

@@ -1,20 +1,13 @@
 import type { DynoResource } from '../../../../../src/api/dynos/dyno.ts';
-import {
-  dynosOfGoal,
-  fillsGoal,
-  stepSteadiness,
-  type Steadiness,
-  type SteadyGoal,
-} from '../../../../../src/outcomes/judge/steadiness.ts';
+import { hasEnded, type SteadinessResource } from '../../../../../src/api/deploys/steadiness.ts';
 import { plainLine } from '../../../../../src/lib/text/plain-text.ts';
 import type { Context } from '../../../line/context.ts';
 import { newestReleases } from '../../releases.ts';
 import { streamLog } from '../../../dynos/run/log-stream.ts';
-import { withUptimes } from '../../push/steady-time.ts';
+import { watchDynos, type DynoWatch } from '../../push/watch-dynos.ts';
 import { mustStillRun } from '../../push/wait-for-release.ts';
 import type { ReleaseResource } from '../../../../../src/api/deploys/release.ts';
 
-export const SUCCESS = 'exited with status 0';
 const LOG_LINES = 20;
 const LINE_CHARS_MAX = 500;
 
@@ -22,74 +15,58 @@ export type AwaitedService = {
   readonly app: string;
   /** Stops the app if its dynos exit with status 0, instead of letting them restart. */
   readonly mayEnd: boolean;
-  /** This run has not touched the app, so the time that its dynos have already been up counts. */
-  readonly isUnchanged?: boolean;
 };
 
 /** The latest look at the dynos of a service's newest release. */
-export type ServiceWatch = AwaitedService & {
-  readonly release?: ReleaseResource | undefined;
-  readonly goal: SteadyGoal;
-  readonly dynos: readonly DynoResource[];
-  readonly steadiness: Steadiness;
-  readonly hasBeenUp: boolean;
-};
+export type ServiceWatch = AwaitedService &
+  Pick<SteadinessResource, 'state' | 'crashed' | 'wanted' | 'dynos'> & {
+    readonly release: ReleaseResource | undefined;
+    readonly look: DynoWatch;
+    readonly hasBeenUp: boolean;
+  };
 
 export async function startWatch(
-  { api, world }: Context,
+  context: Context,
   service: AwaitedService,
-  steadyMs: number,
+  seconds: number | undefined,
 ): Promise<ServiceWatch> {
   const path = `/apps/${service.app}` as const;
-  const [release] = await newestReleases(api, path, 1);
-  const formation = await api.get(`${path}/formation`);
-  const dynos = service.isUnchanged === true ? await api.get(`${path}/dynos`) : [];
-  const goal = { release: release?.id ?? '', formation, steadyMs, isPatient: true };
-  return {
-    ...service,
-    release,
-    goal,
-    dynos: [],
-    hasBeenUp: false,
-    steadiness: withUptimes(dynos, world.now()),
-  };
+  const [release] = await newestReleases(context.api, path, 1);
+  const look = watchDynos(context, path, { seconds, isPatient: true });
+  return { ...service, ...(await look(release)), release, look, dynos: [], hasBeenUp: false };
 }
 
 /** @throws CliError if the release's dynos will not run */
 export async function lookAgain(context: Context, watch: ServiceWatch): Promise<ServiceWatch> {
-  const { app, steadiness } = watch;
   // A stopped service has no dynos to wait for.
-  const isStopped = fillsGoal([], watch.goal);
-  const release = isStopped ? undefined : watch.release && (await mustStillRun(context, watch.release));
-  const goal = { ...watch.goal, release: release?.id ?? '' };
-  const dynos = dynosOfGoal(await context.api.get(`/apps/${app}/dynos`), goal);
-  const next = stepSteadiness(steadiness, dynos, goal, performance.now());
-  return {
-    ...watch,
-    release,
-    goal,
-    dynos,
-    steadiness: next,
-    hasBeenUp: watch.hasBeenUp || next.tag === 'up',
-  };
+  if (watch.wanted === 0) return { ...watch, release: undefined, state: 'steady' };
+  const release = watch.release && (await mustStillRun(context, watch.release));
+  const { state, crashed, wanted, dynos: all } = await watch.look(release);
+  const dynos = all.filter(
+    (dyno) => dyno.release.id === release?.id && dyno.state !== 'stopping' && !dyno.outdated && !dyno.one_off,
+  );
+  return { ...watch, release, state, crashed, wanted, dynos, hasBeenUp: watch.hasBeenUp || state === 'up' };
 }
 
-export function hasFinished({ mayEnd, dynos, goal, steadiness }: ServiceWatch): boolean {
-  const ended = dynos.filter(({ state, last_end: end }) => state === 'crashed' && end === SUCCESS);
-  return mayEnd && steadiness.tag !== 'steady' && fillsGoal(ended, goal);
+/** Whether the service has dynos, and each of them fits. Two with the same name count as one. */
+export function areAll({ dynos, wanted }: ServiceWatch, fits: (dyno: DynoResource) => boolean): boolean {
+  return wanted > 0 && new Set(dynos.filter(fits).map(({ name }) => name)).size >= wanted;
+}
+
+export function hasFinished(watch: ServiceWatch): boolean {
+  return watch.mayEnd && areAll(watch, (dyno) => dyno.state === 'crashed' && hasEnded(dyno));
 }
 
 /** Some workers do their job, exit with status 0, and rely on `restart: always` for the next round. */
-export function isRepeating({ mayEnd, hasBeenUp, dynos, goal, steadiness }: ServiceWatch): boolean {
-  const ended = dynos.filter(({ type, last_end: end }) => type !== 'web' && end === SUCCESS);
-  return !mayEnd && hasBeenUp && steadiness.tag !== 'steady' && fillsGoal(ended, goal);
+export function isRepeating(watch: ServiceWatch): boolean {
+  const { mayEnd, hasBeenUp, state, release } = watch;
+  // The release may still go back for that.
+  const isOpen = release?.outcome?.state === 'pending' && release.fallback !== undefined;
+  return !mayEnd && !isOpen && (hasBeenUp || state === 'steady') && areAll(watch, hasEnded);
 }
 
-export async function describeWait(
-  { api }: Context,
-  { app, dynos, steadiness }: ServiceWatch,
-): Promise<string> {
-  if (steadiness.tag === 'up') return 'checking that it stays up';
+export async function describeWait({ api }: Context, { app, dynos, state }: ServiceWatch): Promise<string> {
+  if (state === 'up') return 'checking that it stays up';
   const silent = dynos.find(({ unreachable }) => unreachable);
   if (silent !== undefined) return `"${silent.peer.name}" is not reachable`;
   const [unplaced] = await api.get(`/kith/apps/${app}/unplaced`);

@@ -1,20 +1,21 @@
 import { describeCrash } from '../../../../../src/outcomes/judge/hopeless-dynos.ts';
-import { fillsGoal } from '../../../../../src/outcomes/judge/steadiness.ts';
+import { hasEnded } from '../../../../../src/api/deploys/steadiness.ts';
+import type { FormationResource } from '../../../../../src/api/dynos/formation.ts';
 import { poll } from '../../../api/poll.ts';
 import { CliError } from '../../../line/cli-error.ts';
 import type { Context } from '../../../line/context.ts';
 import {
+  areAll,
   describeWait,
   hasFinished,
   isRepeating,
   lookAgain,
   printLastLines,
   startWatch,
-  SUCCESS,
   type AwaitedService,
   type ServiceWatch,
 } from './service-watch.ts';
-import { steadyMsOf } from '../../push/steady-time.ts';
+import { steadySecondsOf } from '../../push/watch-dynos.ts';
 import { LONG_START_MS } from '../../../../../src/dynos/life/timeouts.ts';
 import { confirmRelease, recovers } from '../../push/wait-for-release.ts';
 
@@ -34,19 +35,20 @@ export async function waitForApp(
 
 /** Waits until all services have stayed up at the same time. Then waits for their releases' outcomes. */
 export async function waitUntilSteady(context: Context, services: readonly AwaitedService[]): Promise<void> {
-  for (const { release, steadiness } of await waitForAll(context, services, 'up', steadyMsOf(context)))
-    if (release !== undefined && steadiness.tag === 'steady') await confirmRelease(context, release);
+  for (const { release, state } of await waitForAll(context, services, 'up', steadySecondsOf(context)))
+    if (release !== undefined && state === 'steady') await confirmRelease(context, release);
 }
 
 async function waitForAll(
   context: Context,
   services: readonly AwaitedService[],
   goal: Goal,
-  steadyMs: number,
+  seconds: number | undefined,
 ): Promise<readonly ServiceWatch[]> {
   const { screen, world } = context;
   const watches = new Map<string, ServiceWatch>();
-  for (const service of services) watches.set(service.app, await startWatch(context, service, steadyMs));
+  for (const service of services) watches.set(service.app, await startWatch(context, service, seconds));
+  const waitMs = WAIT_MS + (seconds ?? 0) * 1_000;
   const late = (): readonly ServiceWatch[] => [...watches.values()].filter((each) => !hasReached(each, goal));
   const look = async (): Promise<void> => {
     for (const [app, before] of watches) {
@@ -64,7 +66,7 @@ async function waitForAll(
     await look();
     for (let [first] = late(); first !== undefined; [first] = late()) {
       const { app } = first;
-      const deadline = deadlines.get(app) ?? performance.now() + WAIT_MS + steadyMs;
+      const deadline = deadlines.get(app) ?? performance.now() + waitMs;
       deadlines.set(app, deadline);
       let giveUpAt = Math.max(deadline, performance.now() + WAIT_MS);
       const limits = {
@@ -80,10 +82,11 @@ async function waitForAll(
             await look();
             const watch = late().find((each) => each.app === app);
             const last = watches.get(app);
-            if (watch === undefined) return last === undefined || isRepeating(last) ? SUCCESS : goal;
+            if (watch === undefined)
+              return last === undefined || isRepeating(last) ? 'exited with status 0' : goal;
             // Only a dyno that runs can be migrating its data.
             if (watch.dynos.some(({ state, unreachable }) => state === 'starting' && unreachable !== true))
-              giveUpAt = performance.now() + WAIT_MS + steadyMs;
+              giveUpAt = performance.now() + waitMs;
             if (performance.now() > giveUpAt) throw new CliError(limits.lateMessage, { hint: limits.hint });
             update(await describeWait(context, watch), { isLogged: true });
             return null;
@@ -107,18 +110,14 @@ async function waitForAll(
 }
 
 function hasReached(watch: ServiceWatch, goal: Goal): boolean {
-  if (isRepeating(watch)) return true;
-  const started = watch.dynos.filter(({ state }) => state !== 'crashed');
-  return goal === 'up' ? watch.steadiness.tag === 'steady' : fillsGoal(started, watch.goal);
+  if (isRepeating(watch) || watch.state === 'steady') return true;
+  return goal === 'starting' && areAll(watch, ({ state }) => state !== 'crashed');
 }
 
-async function mustNotHaveFailed(
-  context: Context,
-  { app, release, steadiness }: ServiceWatch,
-): Promise<void> {
-  if (steadiness.tag !== 'failed' || (await recovers(context, release))) return;
-  throw new CliError(`${app}: ${describeCrash(steadiness.dyno)}`, {
-    hint: steadiness.dyno.last_end === SUCCESS ? 'For a task that ends, set x-kith.once' : hintFor(app),
+async function mustNotHaveFailed(context: Context, { app, release, crashed }: ServiceWatch): Promise<void> {
+  if (crashed === undefined || (await recovers(context, release))) return;
+  throw new CliError(`${app}: ${describeCrash(crashed)}`, {
+    hint: hasEnded(crashed) ? 'For a task that ends, set x-kith.once' : hintFor(app),
   });
 }
 
@@ -126,11 +125,11 @@ function hintFor(app: string): string {
   return `See \`kith ps -a ${app}\` and \`kith logs -a ${app}\`, then repeat the command`;
 }
 
-export async function stopApp({ api, world }: Context, app: string): Promise<void> {
+export async function stopApp({ api, world }: Context, app: string): Promise<readonly FormationResource[]> {
   const formation = await api.get(`/apps/${app}/formation`);
   const updates = formation.filter(({ quantity }) => quantity > 0).map(({ type }) => ({ type, quantity: 0 }));
-  if (updates.length === 0) return;
-  await api.patch(`/apps/${app}/formation`, { updates });
+  if (updates.length === 0) return [];
+  const stopped = await api.patch(`/apps/${app}/formation`, { updates });
   const look = async (): Promise<true | null> => {
     const dynos = await api.get(`/apps/${app}/dynos`);
     return dynos.some((dyno) => updates.some(({ type }) => type === dyno.type)) ? null : true;
@@ -140,4 +139,5 @@ export async function stopApp({ api, world }: Context, app: string): Promise<voi
     withinMs: WAIT_MS,
     lateMessage: `Timed out waiting for "${app}" to stop`,
   });
+  return stopped;
 }
