@@ -12,7 +12,7 @@ import { slugIdOf } from './slug.ts';
 import { isoTime } from '../time.ts';
 import { compareReleases, newestReleases } from '../../ledger/releases/release-history.ts';
 import { outcomeOf, warningOf } from '../../outcomes/records/outcome-of.ts';
-import type { Outcome, Warning } from '../../outcomes/records/outcome-types.ts';
+import type { Outcome } from '../../outcomes/records/outcome-types.ts';
 import { awaitsAnswer } from '../../outcomes/records/must-answer.ts';
 import { officeLabelsOf } from '../../sites/apps/deployed.ts';
 import { fallbackFields, type FallbackResource } from './fallback.ts';
@@ -50,7 +50,12 @@ export type ReleaseResource = {
   /** Kith extension, present if the release gives new config vars to the serving code while newer code is held back. */
   readonly stands_in?: true;
   /** Kith extension, present while a live release looks broken in a way that Kith leaves to its owner. */
-  readonly warning?: Pick<Warning, 'cause' | 'reason'>;
+  readonly warning?: {
+    readonly cause: string;
+    readonly reason: string;
+    /** The label of the last live release before it. */
+    readonly previous: string;
+  };
   readonly current: boolean;
   /** Kith extension, present while the release is on trial. */
   readonly canary?: { readonly percent: number };
@@ -101,7 +106,7 @@ export function releaseResource(
     ...(release.slug !== null && !isAllOrNothing(release.cause) && { inherits_code: true }),
     ...(holdOf(release) !== undefined && standingOf(release) !== 'proven' && { never_served: true }),
     ...(release.standsIn !== undefined && { stands_in: true }),
-    ...(warning && { warning: { cause: warning.cause, reason: warning.reason } }),
+    ...(warning && { warning: { cause: warning.cause, reason: warning.reason, previous: warning.previous } }),
     current: release.id === app.current,
     ...(app.canary?.release === release.id ? { canary: { percent: app.canary.percent } } : {}),
     user: userResource(release.user),

@@ -1,5 +1,4 @@
 /* Counts a release's crashes once it is live. They cause a warning, or send a new worker back if it never stays up. */
-import { knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
 import { CRASHES_FORGIVEN_MS } from '../../lib/limits/crashes.ts';
 import { liveDynos, type LiveDyno } from '../../peer/dynos/live-dynos.ts';
 import { CRASHES_FINAL, WORKER_PROVEN_MS } from '../limits.ts';
@@ -16,6 +15,7 @@ const SOON_MS = 120_000;
 
 /** Times are by the judging peer's monotonic clock. */
 export type LateCrashes = {
+  /** The first look, or the last one in maintenance, which keeps the visitors away. */
   readonly beganAt: number;
   /** The count that each host last reported for each slot. A slot that moves starts from zero. */
   readonly reported: ReadonlyMap<string, number>;
@@ -34,7 +34,7 @@ export function stepLateCrashes(
   now: number,
 ): LateCrashes {
   const dynos = ownDynos(sight);
-  const beganAt = before?.beganAt ?? now;
+  const beganAt = before === null || sight.app.maintenance ? now : before.beganAt;
   const reported = new Map(before?.reported);
   const bySlot = new Map(before?.bySlot);
   let last = before?.last ?? null;
@@ -72,7 +72,7 @@ function isUsual({ type, hasEnded }: LiveDyno, habits: Habits): boolean {
 
 /** Whether a crash is still possible that the release would be blamed for. */
 export function mayStillCrash({ beganAt, last }: LateCrashes, now: number): boolean {
-  return now - (last?.at ?? beganAt) < CRASHES_FORGIVEN_MS;
+  return now - Math.max(last?.at ?? beganAt, beganAt) < CRASHES_FORGIVEN_MS;
 }
 
 /** Null if all is well, and undefined while that is not known. */
@@ -84,19 +84,14 @@ export function crashWarning(crashes: LateCrashes, now: number): Warning | null 
     : undefined;
 }
 
-/** The types that can send a release back after it is live: those of new code whose old dynos were sound. */
-export function workersOnTrial(habits: Habits, { view, app, release }: AnswerSight): readonly string[] {
+/** The types that can send a release back after it is live: those of new code whose old dynos did not crash. */
+export function workersOnTrial(habits: Habits, { app, release }: AnswerSight): readonly string[] {
   const fallback = fallbackOf(app, release);
   if (fallback === undefined || release.cause === 'rollback') return [];
   if (isConfigChange(release, fallback) || endangersData(app, fallback)) return [];
-  // A dyno that stops first may be gone before the first look.
-  const wasSound = (type: string): boolean =>
-    habits.has(type)
-      ? habits.get(type) !== 'crashes'
-      : knownSlots(view, app).some((slot) => slot.type === type && stopsFirst(slot));
   return wantedFormation(app, release)
     .map(({ type }) => type)
-    .filter((type) => type !== 'web' && wasSound(type) && !isBarred(app, type, fallback));
+    .filter((type) => type !== 'web' && habits.get(type) !== 'crashes' && !isBarred(app, type, fallback));
 }
 
 /** A dyno of one of these types, if all of that type have crashed and this one has done so at every start. */

@@ -40,10 +40,13 @@ export function outcomeOf(app: App, release: Release): Outcome | null {
   return { state: 'idle', cause: null, reason: 'No dynos are scaled up' };
 }
 
-/** What Kith has to tell about a release that is live and current. */
-export function warningOf(app: App, release: Release): Warning | undefined {
+/** What Kith has to tell about a release that is live and current. `previous` is the label of its fallback. */
+export function warningOf(app: App, release: Release): (Warning & { readonly previous: string }) | undefined {
   const isLive = release.id === app.current && outcomeOf(app, release)?.state === 'live';
-  return isLive && wantedFormation(app, release).length > 0 ? aftermathOf(release)?.warning : undefined;
+  const warning =
+    isLive && wantedFormation(app, release).length > 0 ? aftermathOf(release)?.warning : undefined;
+  const fallback = warning && release.fallback && app.releases.get(release.fallback);
+  return warning && fallback ? { ...warning, previous: fallback.label } : undefined;
 }
 
 export function newestOutcome(app: App): { readonly release: Release; readonly outcome: Outcome } | null {

@@ -194,7 +194,7 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
   privileged_folder_shared: { app, user, kind: 'folder', other, advisesLock: true },
   build_failed: { app, id, user },
   release_failed: { app, id, release: 'release-2', label: 'v2', why, isCommand: true, slug: 'slug-1' },
-  release_suspect: { app, id, release: 'release-2', label: 'v2', why },
+  release_suspect: { app, id, release: 'release-2', label: 'v2', why, previous: 'v1' },
   stack_held_back: { app, id, why },
   repository_failing: { app, id, why },
   repository_status_failing: { app, id, why },

@@ -28,7 +28,16 @@ function suspectRelease(app: App): readonly Problem[] {
   const warning = release && warningOf(app, release);
   if (release === undefined || warning === undefined) return [];
   const { id, label } = release;
-  return [problem('release_suspect', { app: app.name, id: app.id, release: id, label, why: warning.reason })];
+  return [
+    problem('release_suspect', {
+      app: app.name,
+      id: app.id,
+      release: id,
+      label,
+      why: warning.reason,
+      previous: warning.previous,
+    }),
+  ];
 }
 
 /** Names only, because the values are secret. */

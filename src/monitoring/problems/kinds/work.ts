@@ -21,6 +21,7 @@ type ReleaseFailed = Given<
     fallback?: { steps: readonly NextStep[]; isKept: boolean };
   }
 >;
+type ReleaseSuspect = Given<'app' | 'id' | 'release' | 'label' | 'why' | 'previous'>;
 type SetupFailed = Given<'app' | 'id', { why: string | null; review: Given<'branch' | 'pipeline'> | null }>;
 type AddonGivenUp = Failure<'app' | 'name' | 'service', { again: Given<'plan' | 'prefix'> | null }>;
 
@@ -77,12 +78,12 @@ export const WORK_KINDS = {
     severity: 'warning',
     // An app may only be warming up.
     alarm: { event: 'release.suspect', topic: 'suspect', holdMs: 20_000 },
-    describe: ({ app, id, release, label, why }: Given<'app' | 'id' | 'release' | 'label' | 'why'>) => ({
+    describe: ({ app, id, release, label, why, previous }: ReleaseSuspect) => ({
       about: id,
       occasion: { id: release, name: label },
       what: `Release ${label} of "${app}" is live, but may be broken`,
       why,
-      hint: `See why: \`kith logs -a ${app}\`. To go back: \`kith rollback -a ${app}\`. If you mean it, this ends within a day`,
+      hint: `See why: \`kith logs -a ${app}\`. To go back: \`kith rollback ${previous} -a ${app}\`. If you mean it, this ends within a day`,
       remedy: { type: 'choose', app, what: 'release' },
     }),
   },
