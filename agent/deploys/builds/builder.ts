@@ -198,7 +198,9 @@ export class Builder implements Builds, VariantBuilder {
   async collect(): Promise<void> {
     for (const app of await staleEntries(this.#site.root, /^[^.]/, CACHE_KEPT_MS)) {
       if (this.#running.size > 0) return;
-      await this.#queue.run(() => this.purgeCache(app as AppId));
+      await this.#queue
+        .run(() => this.purgeCache(app as AppId))
+        .catch((err: unknown) => this.#site.log.warn({ err, app }, 'cannot remove a build cache'));
     }
   }
 

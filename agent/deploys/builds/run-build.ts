@@ -1,4 +1,4 @@
-import { mkdir, utimes } from 'node:fs/promises';
+import { mkdir, rename, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AppId, ReleaseId } from '../../../src/ids.ts';
@@ -150,11 +150,21 @@ export async function openFolders(site: BuildSite, app: AppId, workDir: string):
   await removeTree(workDir);
   await mkdir(workDir, { mode: 0o711 });
   const cacheDir = join(site.root, app);
-  if (!(await matchesSum(cacheDir))) await removeTree(cacheDir);
+  if (!(await matchesSum(cacheDir))) await discardCache(site, cacheDir);
   // The folder's date marks the cache as used. It also stands for the images that a Dockerfile build leaves.
   await mkdir(cacheDir, { recursive: true, mode: 0o700 });
   await utimes(cacheDir, new Date(), new Date()).catch(() => undefined);
   return cacheDir;
+}
+
+/** A file that cannot be deleted must not fail every later build. The rest is tried again with the stale caches. */
+async function discardCache({ log }: BuildSite, dir: string): Promise<void> {
+  try {
+    await removeTree(dir);
+  } catch (err) {
+    log.warn({ err, path: dir }, 'cannot remove a build cache');
+    await rename(dir, `${dir}-${Date.now()}`);
+  }
 }
 
 export async function cleanUp(site: BuildSite, workDir: string, usedCache: string | null): Promise<void> {
