@@ -185,7 +185,7 @@ export const GROUPS: CommandGroups = {
         stack: 'show the stack image that containers run on',
         'stack:build': 'build the stack, and move dynos into containers',
         'stack:update': "install Debian's latest fixes in the stack",
-        'stack:hold': 'put an app back on its former stack',
+        'stack:hold': 'return an app to its former stack',
         'stack:cancel': 'stop building or updating the stack',
         'stack:import': 'import a stack image into the cluster',
         'stack:set': 'set the stack that an app is built on',
