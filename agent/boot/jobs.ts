@@ -1,3 +1,4 @@
+import { releaseOfData } from '../../src/outcomes/records/resumed.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { DynoId, PeerId } from '../../src/ids.ts';
 import type { OneOff, PeerStatus } from '../../src/interfaces/local-peer.ts';
@@ -105,7 +106,7 @@ function startRun(view: View, oneOffs: OneOffs, job: Job, run: JobRun): Promise<
 
 function mustBeDeployed(view: View, job: Job): { readonly app: App; readonly release: Release } {
   const app = view.apps.get(job.app);
-  const release = app?.current == null ? undefined : app.releases.get(app.current);
+  const release = app && releaseOfData(app);
   if (app === undefined || release?.slug == null)
     throw new PlatformError('conflict', 'the app has no code yet. Deploy it first');
   return { app, release };

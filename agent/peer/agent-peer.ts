@@ -1,4 +1,5 @@
 import { randomBytes, randomUUID } from 'node:crypto';
+import { releaseOfData } from '../../src/outcomes/records/resumed.ts';
 import type { Duplex, Readable } from 'node:stream';
 import { notFound, PlatformError } from '../../src/errors.ts';
 import { versionOf } from '../../src/hosts/deltas/delta.ts';
@@ -201,10 +202,7 @@ export class AgentPeer implements LocalPeer {
 
   async runOneOff(request: OneOffRequest, context: CommandContext): Promise<OneOff> {
     const app = this.view().apps.get(request.app);
-    const release =
-      app === undefined || app.current === null
-        ? undefined
-        : app.releases.get(request.release ?? app.current);
+    const release = app && (request.release == null ? releaseOfData(app) : app.releases.get(request.release));
     if (app === undefined || release === undefined) throw noApp();
     const made = madeBefore(this.peers(), request);
     if (made !== null) return made;

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { fallbackFields } from '../../src/api/deploys/fallback.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import { uuidOf } from '../../src/lib/names/uuid-of.ts';
+import { releaseProblems } from '../../src/monitoring/problems/checks/work.ts';
 import { FallbackStage } from './fallback-stage.ts';
 
 function withVolume(type: string): FallbackStage {
@@ -52,6 +53,9 @@ test('web keeps the last live release if only the worker has the volume', () => 
   stage.reach('failed');
   reboot(stage);
   expect(stage.running()).toEqual(['web.1 good 1', 'worker.1 crash 2']);
+  stage.set(stage.at, stage.id, 'SECRET', 1);
+  stage.reach('failed');
+  expect(releaseProblems(stage.shop)[0]?.why).toContain('SECRET is not in use');
 });
 
 test('an app with a volume goes back after a bad change of its config, because the code is the same', () => {

@@ -3,7 +3,8 @@ import { storyOf } from '../../src/api/deploys/story-of.ts';
 import type { ProcessType } from '../../src/ids.ts';
 import { releaseProblems } from '../../src/monitoring/problems/checks/work.ts';
 import { outcomeOf, warningOf } from '../../src/outcomes/records/outcome-of.ts';
-import { FallbackStage, KINDS } from './fallback-stage.ts';
+import { releaseOfData } from '../../src/outcomes/records/resumed.ts';
+import { FallbackStage, KINDS, MODES } from './fallback-stage.ts';
 import { Random } from './random.ts';
 import { ShopOwner } from './shop-owner.ts';
 
@@ -37,6 +38,9 @@ test('a type that was at zero stays on the newest release while the others go ba
   stage.scale({ worker: 1 });
   stage.run(5_000);
   expect(stage.running()).toEqual(['web.1 good 1', 'worker.1 crash 2']);
+  expect(releaseOfData(stage.shop)?.id).toBe(stage.shop.current);
+  stage.scale({ web: 0 });
+  expect(releaseOfData(stage.shop)?.id).toBe(stage.newest.id);
 });
 
 test('a held release takes over when the owner stops web, mends the cause and starts it', () => {
@@ -97,6 +101,42 @@ test('a var with which no code works stays out of use, and a problem names it', 
   expect(releaseProblems(stage.shop)[0]?.why).toContain('Your change of MODE is not in use');
 });
 
+function settle(stage: FallbackStage, status: 'succeeded' | 'failed'): void {
+  const { id: release, slug } = stage.newest;
+  const result = { status, output: null, reason: null };
+  stage.do(stage.at, { type: 'release.settle', app: stage.id, release, slug: slug!.id, ...result });
+}
+
+function shipWithMigration(stage: FallbackStage, code: string, status: 'succeeded' | 'failed'): void {
+  stage.deploy(stage.at, stage.id, code, null, { web: code, worker: code, release: 'migrate' });
+  settle(stage, status);
+}
+
+test("a stop and a start keep a new var, although the held code's release command has failed with it", () => {
+  const stage = new FallbackStage(1);
+  shipWithMigration(stage, 'crash 2', 'succeeded');
+  stage.reach('held');
+  setSecret(stage, 1);
+  settle(stage, 'failed');
+  stage.scale({ web: 0, worker: 0 });
+  stage.scale({ web: 1, worker: 1 });
+  stage.run(20_000);
+  expect(stage.runningWith('SECRET')).toEqual(both('good 1 SECRET=1'));
+});
+
+test("a var runs the serving code's release command, unless a later one has failed", () => {
+  const stage = new FallbackStage(1);
+  shipWithMigration(stage, 'good 2', 'succeeded');
+  stage.reach('live');
+  stage.setMode('crash');
+  expect(stage.newest.status).toBe('pending');
+  settle(stage, 'succeeded');
+  stage.reach('held');
+  shipWithMigration(stage, 'good 3', 'failed');
+  stage.setMode('good');
+  expect([stage.newest.status, stage.newest.settled]).toEqual(['succeeded', null]);
+});
+
 test('a var that closes the app closes it, and Kith says so until it opens again', () => {
   const stage = new FallbackStage(2, { web: 3 });
   stage.setMode('closed');
@@ -109,6 +149,32 @@ test('a var that closes the app closes it, and Kith says so until it opens again
   stage.reach('live', 20_000);
   expect(releaseProblems(stage.shop)).toEqual([]);
 });
+
+test('closing the app does not let code in that has failed for errors', () => {
+  const stage = new FallbackStage(1);
+  stage.flawOf = (slot) => (stage.varOf(slot, 'MODE') === 1 ? 'closed' : undefined);
+  stage.ship('errors');
+  stage.reach('held');
+  stage.setMode('closed');
+  stage.reach('held');
+  stage.setMode('good');
+  stage.reach('held');
+  expect([stage.runningWith('MODE'), [...stage.visited]]).toEqual([both('good 1 MODE=0'), ['good 1']]);
+});
+
+test.each(['good', 'closed'] as const)(
+  'a %s var during a push that answers 503 reaches the old code',
+  (mode) => {
+    const stage = new FallbackStage(1);
+    stage.flawOf = ({ command }) => (command === 'good 2' ? 'closed' : undefined);
+    stage.ship('good');
+    stage.run(5_000);
+    stage.setMode(mode);
+    stage.run(45_000);
+    expect(stage.runningWith('MODE')).toEqual(both(`good 1 MODE=${MODES.indexOf(mode)}`));
+    expect([...stage.visited]).toEqual(['good 1']);
+  },
+);
 
 test('config with which web works stays, although the worker crashes', () => {
   const stage = new FallbackStage(1);

@@ -13,8 +13,7 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { scheduledCopy } from '../../../src/ledger/backups/copies.ts';
 import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
 import type { Command } from '../../../src/ledger/command.ts';
-import { barredTypes, canRun, releaseOfType } from '../../../src/outcomes/records/resumed.ts';
-import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
+import { releaseOfData } from '../../../src/outcomes/records/resumed.ts';
 import type { PointJob, SavedApp } from '../../../src/ledger/restore-points/point-types.ts';
 import { findPoint, runningJob } from '../../../src/ledger/restore-points/points.ts';
 import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
@@ -71,7 +70,7 @@ export async function saveApp(work: PointWork, app: App): Promise<SavedApp> {
   for (const volume of volumesOfJob(localPeer.view(), app, job))
     files.set(volume.id, await saveVolume(work, { app, volume }));
   return {
-    release: releaseOfData(app),
+    release: savedRelease(app),
     types: [...app.formation.values()].map(({ type, quantity }) => ({
       type,
       quantity,
@@ -87,12 +86,9 @@ export async function saveApp(work: PointWork, app: App): Promise<SavedApp> {
   };
 }
 
-/** Types that were scaled to zero run the newest release. If no other type has dynos, the data belongs to that one. */
-function releaseOfData(app: App): SavedApp['release'] {
-  const current = currentRelease(app);
-  if (current?.slug == null) return null;
-  const [type] = canRun(app, current) ? [] : barredTypes(app, current);
-  return type === undefined ? current.id : (releaseOfType(app, type) ?? current).id;
+function savedRelease(app: App): SavedApp['release'] {
+  const release = releaseOfData(app);
+  return release?.slug == null ? null : release.id;
 }
 
 async function saveVolume(

@@ -58,6 +58,7 @@ export async function frontPageStatus(
 ): Promise<number | null> {
   const deadline = performance.now() + ANSWER_MS;
   let page = new URL('/', url);
+  let hasCookie = false;
   for (let redirects = 0; ; redirects += 1) {
     const headers = {
       host: page.host,
@@ -86,7 +87,9 @@ export async function frontPageStatus(
     const next =
       status >= 300 && status < 400 && location !== undefined ? URL.parse(location, page.href) : null;
     if (next === null || (next.hostname !== page.hostname && isOwn?.(next.hostname) !== true)) return status;
-    if (next.href === page.href || redirects === REDIRECTS_MAX) return REDIRECT_LOOP;
+    // A browser would send the cookie, and that may end the loop.
+    hasCookie ||= answer.setsCookie;
+    if (next.href === page.href || redirects === REDIRECTS_MAX) return hasCookie ? status : REDIRECT_LOOP;
     page = next;
   }
 }

@@ -17,7 +17,12 @@ const PATH_SHOWN_MAX = 40;
 
 export type HttpTarget = DynoAddress & { readonly isHttp2: boolean; readonly protocol?: PortProtocol };
 
-type Answer = { readonly status: number; readonly location: string | undefined; readonly body: Readable };
+type Answer = {
+  readonly status: number;
+  readonly location: string | undefined;
+  readonly setsCookie: boolean;
+  readonly body: Readable;
+};
 type Headers = Readonly<Record<string, string>>;
 
 /** Follows no redirects. */
@@ -118,7 +123,12 @@ async function askHttp1(socket: Socket, path: string, headers: Headers): Promise
     () => {},
   );
   const [body] = (await once(request, 'response')) as [IncomingMessage];
-  return { status: body.statusCode ?? 0, location: body.headers.location, body };
+  return {
+    status: body.statusCode ?? 0,
+    location: body.headers.location,
+    setsCookie: 'set-cookie' in body.headers,
+    body,
+  };
 }
 
 async function askHttp2(socket: Socket, path: string, { host, ...headers }: Headers): Promise<Answer> {
@@ -128,5 +138,5 @@ async function askHttp2(socket: Socket, path: string, { host, ...headers }: Head
   const [head] = (await once(body, 'response')) as [
     { readonly ':status': number; readonly location?: string },
   ];
-  return { status: head[':status'], location: head.location, body };
+  return { status: head[':status'], location: head.location, setsCookie: 'set-cookie' in head, body };
 }

@@ -26,7 +26,7 @@ export function defaultTarget(newestFirst: readonly ReleaseResource[]): {
 } {
   const [current, ...earlier] = newestFirst.filter((each) => each.eligible_for_rollback);
   const newest = newestFirst.find(({ status }) => status === 'succeeded');
-  if (newest !== undefined && isHeldBack(newest))
+  if (newest !== undefined && (isHeldBack(newest) || newest.stands_in))
     return { target: newestFirst.find((each) => each.current), skipped: [] };
   const state = current?.outcome?.state;
   // A person sees a crash before its verdict is recorded.

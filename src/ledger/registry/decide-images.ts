@@ -1,5 +1,6 @@
 import { notFound, PlatformError } from '../../errors.ts';
 import { mustApp } from '../apps/decide-app.ts';
+import { isBehind } from '../../outcomes/records/fallback.ts';
 import type { CommandContext, CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
@@ -33,7 +34,7 @@ export function releaseImages(
   const main = mainImage(types) ?? (base === null ? null : imageOf(slugFor(base, 'web')));
   if (main === null) return [];
   const slug = combine(main, types, base);
-  if (base !== null && slugKey(slug) === slugKey(base) && app.heldBack === undefined) return [];
+  if (base !== null && slugKey(slug) === slugKey(base) && !isBehind(app)) return [];
   if (slug.arch === PER_TYPE_ARCH && command.olderAgent !== null) throw tooOld(command.olderAgent);
   return deploy(
     fold,

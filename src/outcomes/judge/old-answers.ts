@@ -8,9 +8,8 @@ import { newestReleases } from '../../ledger/releases/release-history.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import { SILENCE } from '../../lib/reports/answer-status.ts';
 import { liveDynos, type LiveDyno } from '../../peer/dynos/live-dynos.ts';
-import { failsToo, NOT_READY } from '../answers.ts';
+import { failsToo, mayBeExcused, NOT_READY } from '../answers.ts';
 import { fallbackOf } from '../records/fallback.ts';
-import { outcomeOf } from '../records/outcome-of.ts';
 import { aftermathOf } from '../records/standing.ts';
 import { lastFrontStatus, type RouterLine } from './visits.ts';
 
@@ -78,10 +77,8 @@ function allStatuses({ statuses, logged }: OldAnswers, app: App, release: Releas
   return [told, told, logged ?? [], statuses.length === 1 && statuses[0] === SILENCE ? [] : statuses].flat();
 }
 
-/** A fallback that brought the errors itself excuses none, so a fix that does not help fails too. */
 function blameless(app: App, release: Release): Release | undefined {
-  const fallback = fallbackOf(app, release);
-  return fallback !== undefined && outcomeOf(app, fallback)?.cause !== 'errors' ? fallback : undefined;
+  return mayBeExcused(app, release) ? fallbackOf(app, release) : undefined;
 }
 
 /** The visitors of a failed release say nothing about its fallback. */

@@ -33,7 +33,7 @@ import { liveDynos } from '../../peer/dynos/live-dynos.ts';
 import { plainLine } from '../../lib/text/plain-text.ts';
 import { withoutStandbys } from '../serving-dynos.ts';
 import { aftermathOf, standingOf } from '../records/standing.ts';
-import { CLOSED, LOST, mayBeClosed, NOT_READY } from '../answers.ts';
+import { CLOSED, LOST, mayBeClosed, mayHideOrder, NOT_READY } from '../answers.ts';
 import { WARM_UP_MS } from '../limits.ts';
 import {
   isExcusedByOld,
@@ -318,8 +318,9 @@ function withReply(before: Answers, reply: Reply, sight: AnswerSight, now: numbe
   const state = { ...before, status: status ?? before.status, asks: asks && { ...asks, isOut: false } };
   if (status === null) return state;
   if (isGoodAnswer(status)) return { ...state, hasAnswered: true, errors: null };
+  const mayWarmUp = NOT_READY.includes(status) && !(status === CLOSED && mayHideOrder(app, release));
   const plain =
-    NOT_READY.includes(status) || isProjectStarting(sight)
+    mayWarmUp || isProjectStarting(sight)
       ? null
       : { count: (errors?.plain?.count ?? 0) + 1, firstAt: errors?.plain?.firstAt ?? now };
   return { ...state, errors: { status, firstAt: errors?.firstAt ?? now, lastAt: now, plain } };

@@ -40,6 +40,11 @@ export function retriedRelease(app: App): Release | undefined {
   return holdOf(release)?.stage === 'ended' ? undefined : release;
 }
 
+/** Whether the newest release does not run, or has newer code than the current one. */
+export function isBehind(app: App): boolean {
+  return app.heldBack !== undefined || currentRelease(app)?.standsIn !== undefined;
+}
+
 /** Whether the release serves in place of one that is held back. */
 export function servesInstead({ heldBack, current }: App, { id }: Release): boolean {
   return heldBack !== undefined && id === current;

@@ -18,7 +18,8 @@ export function isBarred(app: Scaled, type: string, { number, standsIn: origin =
   if (resumedAt <= origin) return false;
   for (const each of newestReleases(app)) {
     if (each.number <= origin) break;
-    if (each.number <= resumedAt && each.status !== 'failed' && each.standsIn === undefined) return true;
+    // A stand-in is the newest that can run if the release command after it has failed.
+    if (each.number <= resumedAt && each.status !== 'failed') return (each.standsIn ?? each.number) > origin;
   }
   return false;
 }
@@ -51,6 +52,13 @@ export function releaseOfType(app: App, type: string): Release | undefined {
     ({ status, standsIn }) => status === 'succeeded' && standsIn === undefined,
   );
   return newest === undefined || isBarred(app, type, newest) ? undefined : newest;
+}
+
+/** The release for jobs and one-off dynos. If only types that came back from zero run, the data belongs to theirs. */
+export function releaseOfData(app: App): Release | undefined {
+  const current = currentRelease(app);
+  const [type] = current === undefined || canRun(app, current) ? [] : barredTypes(app, current);
+  return (type && releaseOfType(app, type)) || current;
 }
 
 /** The types that this request scales up from zero. A deploy that lacked a type is not the owner's order. */

@@ -22,7 +22,7 @@ import { isAllOrNothing } from '../../ledger/releases/release-status.ts';
 import { configDescription } from '../../ledger/releases/release-text.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import { isSameSealed } from '../../ledger/same-sealed.ts';
-import { isConfigChange, ownersChanges } from './fallback.ts';
+import { isBehind, isConfigChange, ownersChanges } from './fallback.ts';
 import type { Launch } from './outcome-types.ts';
 import { canRun } from './resumed.ts';
 
@@ -37,10 +37,9 @@ export function configDrafts(on: OnApp, config: Change['config'], by: CommandCon
   const { state, app } = on;
   const change = { description: configDescription(config), config };
   const serving = currentRelease(app);
-  const isBehind = app.heldBack !== undefined || serving?.standsIn !== undefined;
-  if (isBehind && serving && mayStandIn(on, serving, by) && wouldDiffer(app, serving, config))
+  if (isBehind(app) && serving && mayStandIn(on, serving, by) && wouldDiffer(app, serving, config))
     return pair(on, serving, change, by, 0, {});
-  const skips = by.hasLastWord === true && followsFailedCommand(app);
+  const skips = by.hasLastWord === true && followsFailedCommand(on);
   return [
     releaseDraft(state, by, { cause: 'config', slug: null, ...change, ...(skips && { skipsCommand: true }) }),
   ];
@@ -137,16 +136,12 @@ function releasesAfter(app: App, number: number): readonly Release[] {
   return found;
 }
 
-/** Whether the last deploy's release command failed. It may have migrated some of the data first. */
-function followsFailedCommand(app: App): boolean {
+/** Whether the next release has live code, and a later deploy's release command has failed. That may have migrated some data. */
+function followsFailedCommand({ state, app }: OnApp): boolean {
   const last = newestReleases(app)
     .take(RELEASES_MAX)
     .find(({ cause }) => isAllOrNothing(cause));
-  return (
-    last?.status === 'failed' &&
-    last.cause !== 'rollback' &&
-    app.heldBack === undefined &&
-    currentRelease(app)?.standsIn === undefined &&
-    !isConfigChange(last, currentRelease(app) ?? last)
-  );
+  const serving = currentRelease(app);
+  if (last?.status !== 'failed' || last.cause === 'rollback' || serving === undefined) return false;
+  return isConfigChange(serving, snapshotOfHeads(state.releases)) && !isConfigChange(serving, last);
 }

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { mayBeClosed } from '../../outcomes/answers.ts';
+import { mayBeClosed, mayBeExcused } from '../../outcomes/answers.ts';
 import type { PeerState } from '../state.ts';
 import { ChunkedMap } from '../../lib/collections/chunked-map.ts';
 import { cycleAt } from '../../dynos/life/cycling.ts';
@@ -202,11 +202,7 @@ export function act(work: Work, action: PlacementAction): void {
       break;
     }
     case 'ask':
-      onDyno(work, action.dyno, {
-        tag: 'ask',
-        old: action.old,
-        mayBeClosed: mayCloseApp(state, action.dyno),
-      });
+      onDyno(work, action.dyno, askOf(state, action));
       break;
     case 'warm':
       work.effects.push({ tag: 'warm', slot: action.slot });
@@ -214,11 +210,16 @@ export function act(work: Work, action: PlacementAction): void {
   }
 }
 
-function mayCloseApp({ dynos, fold }: PeerState, dyno: DynoId): boolean {
+function askOf({ dynos, fold }: PeerState, { dyno, old }: PlacementAction & { tag: 'ask' }): DynoEvent {
   const slot = dynos.get(dyno)?.slot;
   const app = slot && fold.view.apps.get(slot.app);
   const release = slot && app?.releases.get(slot.release);
-  return app !== undefined && release !== undefined && mayBeClosed(app, release);
+  if (app === undefined || release === undefined) return { tag: 'ask' };
+  return {
+    tag: 'ask',
+    old: mayBeExcused(app, release) ? old : undefined,
+    mayBeClosed: mayBeClosed(app, release),
+  };
 }
 
 /** Names the replacement if it must wait. */

@@ -11,7 +11,7 @@ import { Prober } from '../../../agent/dynos/health/prober.ts';
 import type { DynoLife } from '../../../src/dynos/life/types.ts';
 import type { Probe } from '../../../src/ledger/health-checks/check-types.ts';
 import type { DynoId } from '../../../src/ids.ts';
-import { SILENCE } from '../../../src/lib/reports/answer-status.ts';
+import { REDIRECT_LOOP, SILENCE } from '../../../src/lib/reports/answer-status.ts';
 
 const never = new Promise<never>(() => {});
 
@@ -131,4 +131,20 @@ test('a sealed command gets its values, and its output does not show them', asyn
     why: 'the command exited with status 1: denied: ***',
     hasAnswered: true,
   });
+});
+
+test.each([
+  [{ location: 'https://www.blog.test/' }, 500],
+  [{ location: 'https://login.test/' }, 302],
+  [{ location: '/' }, REDIRECT_LOOP],
+  [{ location: '/', 'set-cookie': 'seen=1' }, 302],
+])('a front page that redirects with %o counts as %i', async (headers, status) => {
+  const server = createServer((request, response) =>
+    (request.headers.host === 'blog.test' ? response.writeHead(302, headers) : response.writeHead(500)).end(),
+  ).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const target = { host: '127.0.0.1', port: (server.address() as AddressInfo).port, isHttp2: false };
+  const page = { target, url: 'http://blog.test', isOwn: (name: string) => name === 'www.blog.test' };
+  expect(await frontPageStatus(page, new AbortController().signal)).toBe(status);
 });

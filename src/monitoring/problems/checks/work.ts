@@ -5,7 +5,8 @@ import type { App } from '../../../ledger/apps/app-types.ts';
 import type { Setup } from '../../../ledger/pipelines/setup-types.ts';
 import { currentRelease } from '../../../ledger/releases/current-release.ts';
 import { realName } from '../../../lib/settings/dotted-names.ts';
-import { ownersChanges } from '../../../outcomes/records/fallback.ts';
+import { ownersChanges, readyFallback } from '../../../outcomes/records/fallback.ts';
+import { holdOf } from '../../../outcomes/records/standing.ts';
 import { newestOutcome, warningOf } from '../../../outcomes/records/outcome-of.ts';
 import type { View } from '../../../ledger/view.ts';
 import { hideUrlSecrets } from '../../../lib/names/secret-url.ts';
@@ -42,7 +43,9 @@ function suspectRelease(app: App): readonly Problem[] {
 
 /** Names only, because the values are secret. */
 function unusedVars(app: App): readonly string[] {
-  const release = currentRelease(app);
+  const current = currentRelease(app);
+  // A release that stays for the sake of a volume still leaves the visitors to its fallback.
+  const release = (current && holdOf(current)?.type === 'web' && readyFallback(app)) || current;
   const names = release === undefined ? [] : ownersChanges(app, app, release).map(({ key }) => realName(key));
   if (names.length === 0) return [];
   const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '';
