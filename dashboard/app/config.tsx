@@ -16,7 +16,8 @@ import { Warnings } from '../parts/notice.tsx';
 
 type ConfigPath = `/apps/${string}/config-vars`;
 
-const RESTARTS = 'This creates a release and restarts the app. The change is in use once that release is live.';
+const RESTARTS =
+  'This creates a release and restarts the app. The change is in use once that release is live.';
 
 export function Config({ app }: AppProps): VNode {
   const path = `/apps/${app.id}/config-vars` as const;

@@ -44,10 +44,16 @@ export function mayHideOrder(app: App, release: Release): boolean {
 export function mayBeExcused(app: App, release: Release): boolean {
   const fallback = fallbackOf(app, release);
   if (fallback === undefined || outcomeOf(app, fallback)?.cause === 'errors') return false;
-  if (isConfigChange(release, fallback)) return true;
+  return !hasFailedForErrors(app, release);
+}
+
+/** Whether the release's code has been held back for its errors, and has not been live since. */
+export function hasFailedForErrors(app: App, release: Release): boolean {
+  const fallback = fallbackOf(app, release);
+  if (fallback === undefined || isConfigChange(release, fallback)) return false;
   for (const each of newestReleases(app).take(RELEASES_MAX)) {
     if (each.number <= (fallback.standsIn ?? fallback.number)) break;
-    if (isConfigChange(each, release) && outcomeOf(app, each)?.cause === 'errors') return false;
+    if (isConfigChange(each, release) && outcomeOf(app, each)?.cause === 'errors') return true;
   }
-  return true;
+  return false;
 }

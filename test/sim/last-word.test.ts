@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { expect, test } from 'vitest';
 import { storyOf } from '../../src/api/deploys/story-of.ts';
 import type { ProcessType } from '../../src/ids.ts';
@@ -5,6 +6,8 @@ import { releaseProblems } from '../../src/monitoring/problems/checks/work.ts';
 import { outcomeOf, warningOf } from '../../src/outcomes/records/outcome-of.ts';
 import { releaseOfData } from '../../src/outcomes/records/resumed.ts';
 import { FallbackStage, KINDS, MODES } from './fallback-stage.ts';
+import { FEATURES } from './features.ts';
+import type { SimPeer } from './sim-peer.ts';
 import { Random } from './random.ts';
 import { ShopOwner } from './shop-owner.ts';
 
@@ -39,6 +42,9 @@ test('a type that was at zero stays on the newest release while the others go ba
   stage.run(5_000);
   expect(stage.running()).toEqual(['web.1 good 1', 'worker.1 crash 2']);
   expect(releaseOfData(stage.shop)?.id).toBe(stage.shop.current);
+  stage.do(stage.at, { type: 'canary.set', app: stage.id, release: null, percent: 10 });
+  stage.run(5_000);
+  expect(stage.running()).toEqual(['web.1 good 1', 'worker.1 crash 2']);
   stage.scale({ web: 0 });
   expect(releaseOfData(stage.shop)?.id).toBe(stage.newest.id);
 });
@@ -101,8 +107,11 @@ test('a var with which no code works stays out of use, and a problem names it', 
   expect(releaseProblems(stage.shop)[0]?.why).toContain('Your change of MODE is not in use');
 });
 
-function settle(stage: FallbackStage, status: 'succeeded' | 'failed'): void {
-  const { id: release, slug } = stage.newest;
+function settle(
+  stage: FallbackStage,
+  status: 'succeeded' | 'failed',
+  { id: release, slug } = stage.newest,
+): void {
   const result = { status, output: null, reason: null };
   stage.do(stage.at, { type: 'release.settle', app: stage.id, release, slug: slug!.id, ...result });
 }
@@ -244,6 +253,103 @@ test.each([
   stage.reach(goal, 30_000);
   stage.run(60_000);
   expect(releaseProblems(stage.shop)).toHaveLength(goal === 'live' ? 0 : 1);
+});
+
+/** While `isSo`, these dynos crash on this host, as when they cannot reach their database. */
+function failOn(stage: FallbackStage, peer: SimPeer, name: string, isSo: () => boolean): void {
+  stage.sim.clock.after(1_000, () => failOn(stage, peer, name, isSo));
+  if (!isSo() || !peer.isRunning()) return;
+  for (const { dyno, slot, state } of peer.state.dynos.values())
+    if (`${slot.type} ${slot.command}` === name && state.tag === 'up') peer.runtime.crash(dyno);
+}
+
+test('a short outage does not take back a new worker', () => {
+  const stage = new FallbackStage(1);
+  stage.ship('good');
+  stage.run(60_000);
+  stage.visited.clear();
+  const end = stage.sim.clock.now + 15_000;
+  failOn(stage, stage.at, 'worker good 2', () => stage.sim.clock.now < end);
+  stage.run(120_000);
+  expect([...stage.visited]).toEqual(['good 2']);
+});
+
+test.each([
+  ['worker', 45_000],
+  ['web', 1_000],
+])(
+  'a host on which %s fails while it is cut off does not undo a release that works elsewhere',
+  (type, afterMs) => {
+    const stage = new FallbackStage(3);
+    stage.check = () => {};
+    setSecret(stage, 1);
+    stage.ship('good');
+    stage.run(afterMs);
+    let isCut = true;
+    stage.split([stage.peer(2)]);
+    failOn(stage, stage.peer(2), `${type} good 2`, () => isCut);
+    stage.run(400_000);
+    isCut = false;
+    stage.heal();
+    stage.run(200_000);
+    expect(stage.runningWith('SECRET')).toEqual(both('good 2 SECRET=1'));
+  },
+);
+
+test('the vars from both sides of a split reach the serving code', () => {
+  const stage = new FallbackStage(2);
+  stage.check = () => {};
+  stage.ship('crash');
+  stage.reach('held');
+  stage.split([stage.peer(1)]);
+  setSecret(stage, 1);
+  stage.set(stage.peer(1), stage.id, 'OTHER', 1);
+  stage.run(100_000);
+  stage.heal();
+  stage.run(200_000);
+  expect([...stage.runningWith('SECRET'), ...stage.runningWith('OTHER')]).toEqual([
+    ...both('good 1 SECRET=1'),
+    ...both('good 1 OTHER=1'),
+  ]);
+});
+
+test('a var that is set during a failing migration reaches the old code without its release command', () => {
+  const stage = new FallbackStage(1);
+  shipWithMigration(stage, 'good 2', 'succeeded');
+  stage.reach('live');
+  stage.deploy(stage.at, stage.id, 'good 3', null, { web: 'good 3', worker: 'good 3', release: 'migrate' });
+  const pushed = stage.newest;
+  setSecret(stage, 1);
+  settle(stage, 'failed', pushed);
+  expect([stage.newest.status, stage.newest.settled]).toEqual(['succeeded', null]);
+});
+
+test("a provider's var does not bring back held code whose release command has failed", () => {
+  const stage = new FallbackStage(1);
+  const [create] = FEATURES['addon']?.(stage, stage.id).on ?? [];
+  assert(typeof create === 'object' && create.type === 'addon.create');
+  stage.do(stage.at, create);
+  stage.run(30_000);
+  shipWithMigration(stage, 'late 2', 'succeeded');
+  stage.reach('held');
+  setSecret(stage, 1);
+  settle(stage, 'failed');
+  stage.run(20_000);
+  stage.visited.clear();
+  const config = { REDIS_URL: Uint8Array.of(3, 9) };
+  stage.do(stage.at, { type: 'addon.config', app: stage.id, addon: create.addon, config });
+  stage.run(60_000);
+  expect([stage.newest.cause, [...stage.visited]]).toEqual(['addon', ['good 1']]);
+});
+
+test('a var in maintenance does not let code in that has failed for errors', () => {
+  const stage = new FallbackStage(1);
+  stage.ship('errors');
+  stage.reach('held');
+  stage.do(stage.at, { type: 'app.update', app: stage.id, maintenance: true });
+  setSecret(stage, 1);
+  stage.reach('held', 60_000);
+  expect(stage.runningWith('SECRET')).toEqual(both('good 1 SECRET=1'));
 });
 
 test.each(SEEDS)("the owner's last word wins at any moment and under any faults (seed %i)", (seed) => {

@@ -87,8 +87,9 @@ async function restWhileLive(
   );
 }
 
-function pauseMs({ beganAt, launchingAt, lookedAt }: LaunchWatch, isLive: boolean): number {
-  if (isLive) return lookedAt - launchingAt < LOOKS.lateAfterMs ? LOOKS.lateMs : LOOKS.liveMs;
+function pauseMs({ beganAt, launchingAt, lookedAt, late }: LaunchWatch, isLive: boolean): number {
+  if (isLive)
+    return lookedAt - (late?.last?.at ?? launchingAt) < LOOKS.lateAfterMs ? LOOKS.lateMs : LOOKS.liveMs;
   return lookedAt - beganAt < LOOKS.lateAfterMs ? LOOKS.earlyMs : LOOKS.lateMs;
 }
 

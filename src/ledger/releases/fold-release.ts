@@ -9,7 +9,8 @@ import { NO_PHASE, attemptsOf, isAllOrNothing, settlementOf, statusOf } from './
 import type { ReleasePhase } from './release-status.ts';
 import type { Release } from './release-types.ts';
 import { jobsSince } from '../jobs/jobs-of.ts';
-import { inheritedFallback, standingOf } from '../../outcomes/records/standing.ts';
+import { beginningOf } from '../../outcomes/records/beginning.ts';
+import { inheritedFallback } from '../../outcomes/records/standing.ts';
 
 type ReleaseOp = Pick<OpOf<'release'>, 'id' | 'hlc' | 'parents' | 'body'>;
 type PhaseOp<Kind extends 'release.attempt' | 'release.settle' | 'release.outcome'> = Pick<
@@ -204,20 +205,14 @@ export class ReleaseEdit {
     const { body } = op;
     const inherited = mergeSnapshots(parents, lookup);
     const passedOn = withWrites(inherited, id, body);
-    const snapshot = body.standsIn === undefined ? passedOn : { ...passedOn, slug: body.standsIn.slug };
+    const { standsIn, launches: born, waitsFor } = beginningOf(body, parents, (each) => releases.get(each));
+    const snapshot = standsIn === undefined ? passedOn : { ...passedOn, slug: standsIn.slug };
     const number = 1 + Math.max(0, ...parents.map((parent) => lookup.release(parent).number));
     const phase = phases.get(id) ?? NO_PHASE;
     const settled = settlementOf(phase, snapshot.slug);
     const before = parents.map((parent) => lookup.release(parent).status);
     const status = statusOf(body, snapshot.slug, before, settled);
     bases.set(id, status !== 'succeeded' && isAllOrNothing(body.cause) ? inherited : passedOn);
-    // A provider changes its vars unasked, which must not bring back code that is held back.
-    const isOfProvider = body.cause === 'addon' && body.runsCommand !== true;
-    const parent = parents.length === 1 ? parents.map((each) => lookup.release(each))[0] : undefined;
-    const held = isOfProvider && parent && standingOf(parent) === 'held' ? (parent.launches ?? []) : [];
-    const born = body.heldAs === undefined ? held : [body.heldAs];
-    const isParentOpen = parent?.standsIn !== undefined && parent.launches?.length === 0;
-    const waitsFor = isParentOpen ? parent.id : isOfProvider ? parent?.waitsFor : undefined;
     // A forced release whose command fails never runs, so it must pass the fallback on.
     const isForced = body.isForced === true && status === 'succeeded';
     const release: Release = {
@@ -240,7 +235,7 @@ export class ReleaseEdit {
       settled,
       ...(body.isWatched && { launches: [...born, ...phase.outcomes.map((each) => each.body.launch)] }),
       ...(isForced ? { isForced } : inheritedFallback(parents, (each) => releases.get(each))),
-      ...(body.standsIn && { standsIn: body.standsIn.origin }),
+      ...(standsIn && { standsIn: standsIn.origin }),
       ...(waitsFor !== undefined && { waitsFor }),
       ...(body.returnsTo !== undefined && { returnsTo: body.returnsTo }),
       ...jobsSince(

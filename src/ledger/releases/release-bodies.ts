@@ -134,6 +134,7 @@ export const releaseBodies: BodySchemas<ReleaseBody> = {
       attachments: attachments.exactOptional(),
       runsCommand: z.literal(true).exactOptional(),
       skipsCommand: z.literal(true).exactOptional(),
+      skipsWith: blob.exactOptional(),
       isWatched: z.literal(true).exactOptional(),
       returnsTo: releaseId.exactOptional(),
       isForced: z.literal(true).exactOptional(),

@@ -37,14 +37,19 @@ export function releaseCommandOf(slug: SlugRef | null): string | null {
  * @param parents the statuses of the release's parents
  */
 export function statusOf(
-  { cause, runsCommand, skipsCommand }: Pick<ReleaseBody, 'cause' | 'runsCommand' | 'skipsCommand'>,
+  {
+    cause,
+    runsCommand,
+    skipsCommand,
+    skipsWith,
+  }: Pick<ReleaseBody, 'cause' | 'runsCommand' | 'skipsCommand' | 'skipsWith'>,
   slug: SlugRef | null,
   parents: readonly Release['status'][],
   settled: ReleaseSettlement | null,
 ): Release['status'] {
   if (parents.includes('pending')) return 'pending';
   const isSkipped = skipsCommand === true || (cause === 'addon' && runsCommand !== true);
-  if (isSkipped || releaseCommandOf(slug) === null) return 'succeeded';
+  if (isSkipped || releaseCommandOf(slug) === null || skipsWith === slug?.id) return 'succeeded';
   return settled?.status ?? 'pending';
 }
 

@@ -145,6 +145,8 @@ export type ReleaseBody =
       readonly runsCommand?: true;
       /** Set if the command has run already, or if newer code may have migrated the data since. */
       readonly skipsCommand?: true;
+      /** The release command is skipped if the release gets this slug. That can depend on a parent's command. */
+      readonly skipsWith?: BlobId;
       /** Requests a `release.outcome`. Without this mark, an upgrade would judge releases that are months old. */
       readonly isWatched?: true;
       /** The target of a rollback. Absent before format 22. */

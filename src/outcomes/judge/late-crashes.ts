@@ -19,8 +19,8 @@ export type LateCrashes = {
   readonly beganAt: number;
   /** The count that each host last reported for each slot. A slot that moves starts from zero. */
   readonly reported: ReadonlyMap<string, number>;
-  /** The crashes of each slot since the first look. */
-  readonly bySlot: ReadonlyMap<string, number>;
+  /** Each slot's crashes since the first look. A quick series counts once, because a short outage causes that. */
+  readonly bySlot: ReadonlyMap<string, { readonly count: number; readonly at: number }>;
   readonly last: { readonly at: number; readonly name: string; readonly isTold: boolean } | null;
   readonly upSince: ReadonlyMap<string, number>;
   /** The types of which a dyno has run for long, or has ended with status 0. */
@@ -44,7 +44,8 @@ export function stepLateCrashes(
     reported.set(`${peer} ${slot}`, crashes);
     const added = crashes < known ? crashes : crashes - known;
     if (before === null || added === 0 || isUsual(dyno, habits) || lacksService(sight)) continue;
-    bySlot.set(slot, (bySlot.get(slot) ?? 0) + added);
+    const { count, at } = bySlot.get(slot) ?? { count: 0, at: -Infinity };
+    bySlot.set(slot, { count: count + Number(now - at >= sight.steadyMs), at: now });
     last = {
       at: now,
       name: `${type}.${index}`,
@@ -100,8 +101,11 @@ export function hopelessWorker(
   types: readonly string[],
   sight: AnswerSight,
 ): LiveDyno | undefined {
+  // A host that is cut off may be the only one on which the worker fails.
+  if (2 * sight.peers.filter(({ verdict }) => verdict === 'alive').length < sight.peers.length)
+    return undefined;
   const dynos = ownDynos(sight).filter(({ type }) => types.includes(type));
-  const countOf = ({ slot }: LiveDyno): number => bySlot.get(slot) ?? 0;
+  const countOf = ({ slot }: LiveDyno): number => bySlot.get(slot)?.count ?? 0;
   return dynos.find(
     (dyno) =>
       dyno.crashes > 0 &&

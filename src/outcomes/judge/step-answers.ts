@@ -33,7 +33,7 @@ import { liveDynos } from '../../peer/dynos/live-dynos.ts';
 import { plainLine } from '../../lib/text/plain-text.ts';
 import { withoutStandbys } from '../serving-dynos.ts';
 import { aftermathOf, standingOf } from '../records/standing.ts';
-import { CLOSED, LOST, mayBeClosed, mayHideOrder, NOT_READY } from '../answers.ts';
+import { CLOSED, hasFailedForErrors, LOST, mayBeClosed, mayHideOrder, NOT_READY } from '../answers.ts';
 import { WARM_UP_MS } from '../limits.ts';
 import {
   isExcusedByOld,
@@ -128,7 +128,7 @@ export function stepAnswers(
 ): Step<Answers, Question> {
   const { view, app, release, peers } = sight;
   const heard = replies.reduce((known, reply) => withReply(known, reply, sight, now), before);
-  if (app.maintenance || !isJudged(sight)) return { state: { ...heard, errors: null }, effects: [] };
+  if (isPaused(sight) || !isJudged(sight)) return { state: { ...heard, errors: null }, effects: [] };
   const up = liveDynos(app, peers).filter(({ type, phase }) => type === 'web' && phase === 'up');
   const own = up.filter((dyno) => dyno.release === release.id);
   const routed = withoutStandbys(view, app, up);
@@ -173,7 +173,7 @@ export function judgeAnswers(answers: Answers, sight: AnswerSight, now: number):
   // Only a release that is tried again can fail for its errors a second time.
   if (cause === 'errors' && (errors === null || standingOf(release) === 'proven')) return { tag: 'open' };
   if (cause === 'visitor_errors') return { tag: haveRecovered(visits) ? 'sound' : 'open' };
-  if (app.maintenance) return { tag: 'sound' };
+  if (isPaused(sight)) return { tag: 'sound' };
   // Without a duty to answer, the short wait only saves a second op.
   if (asks?.count === 1 && asks.isOut && (answers.mustAnswer === true || now - asks.firstAt < PAUSE_MS.min))
     return { tag: 'open' };
@@ -244,6 +244,11 @@ export function isUnproven(answers: Answers, sight: AnswerSight): boolean {
 /** Whether only a visit can bring new evidence. */
 export function awaitsVisitors(answers: Answers, sight: AnswerSight): boolean {
   return answers.reads?.isOut === false && answers.visits.hasSwitched && !wantsAsk(answers, sight);
+}
+
+/** The data may be halfway through a migration. But maintenance must not let code in that is known to fail. */
+function isPaused({ app, release }: AnswerSight): boolean {
+  return app.maintenance && !hasFailedForErrors(app, release);
 }
 
 /** An older agent would take such a failure for a crash. */

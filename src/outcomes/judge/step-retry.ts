@@ -1,11 +1,11 @@
 /*
  * Gives a release that is held back another chance, since its database may have been away or its host slow.
  *
- * A test dyno shows when that is worth it: it fails as the release did, and then stays up. One that never fails proves
- * nothing, because it has no visitors. A type that stops first cannot have one, and each attempt interrupts it. It is
- * therefore tried again only once something else that was broken has recovered.
+ * A test dyno shows when that is worth it: it fails as the release did, and then stays up. A web dyno that never
+ * fails proves nothing, because it has no visitors. A type that stops first cannot have one, and each attempt interrupts
+ * it. It is therefore tried again only once something else that was broken has recovered.
  */
-import { AFTERMATH_MS, CRASHES_FINAL, DOUBT_FACTOR } from '../limits.ts';
+import { AFTERMATH_MS, CRASHES_FINAL, DOUBT_FACTOR, WORKER_PROVEN_MS } from '../limits.ts';
 import { knownSlots } from '../../dynos/placement/wanted.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { isHeldForErrors } from '../records/must-answer.ts';
@@ -99,7 +99,9 @@ export function stepRetry(
   // The release has crashed before, even if this dyno has not.
   const hasCrashed = outcomeOf(app, release)?.cause === 'crash';
   if (now - state.up.since < steadyMs * (hasCrashed ? DOUBT_FACTOR : 1)) return to({});
-  return to(hasCrashed && hold.stage === 'held' && !state.hasSeenFault ? { stage: 'ended' } : again);
+  if (!hasCrashed || hold.stage !== 'held' || state.hasSeenFault) return to(again);
+  if (hold.type === 'web') return to({ stage: 'ended' });
+  return to(now - state.up.since >= WORKER_PROVEN_MS ? again : {});
 }
 
 /** Whether the release's web dynos are held back for a type that the fallback cannot run either, or for a broken web. */

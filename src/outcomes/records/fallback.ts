@@ -98,11 +98,11 @@ export function ownersChanges(
   { releases }: App,
   newer: Pick<Release, 'config'>,
   older: Release,
-): readonly { readonly key: string; readonly by: Release }[] {
+): readonly string[] {
   return [...withUnsets(newer.config)].flatMap(([key, write]) => {
     const isSame = isSameSealed(older.config.get(key)?.value ?? null, write.value);
     const by = isSame ? undefined : releases.get(write.by);
-    return by?.cause === 'config' && !by.user.endsWith('@addons.heroku.com') ? { key, by } : [];
+    return by?.cause === 'config' && !by.user.endsWith('@addons.heroku.com') ? key : [];
   });
 }
 

@@ -64,7 +64,7 @@ export function wantedFormation(
   if (app.destroyed || ![app.current, app.canary?.release].includes(id)) return [];
   return [...app.formation.keys()]
     .filter((type) => Object.hasOwn(slug?.processTypes ?? {}, type))
-    .filter((type) => app.canary !== null || !isBarred(app, type, release))
+    .filter((type) => id !== app.current || !isBarred(app, type, release))
     .map((type) => ({
       type,
       quantity: id === app.current ? quantityOf(app, type) : canaryIndexes(app, type).length,

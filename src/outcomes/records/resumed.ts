@@ -46,8 +46,7 @@ export function canRun(app: Scaled, release: Release): boolean {
 /** The release that the type's dynos run. Undefined while they wait for its release command. */
 export function releaseOfType(app: App, type: string): Release | undefined {
   const current = currentRelease(app);
-  // With a canary, the owner has chosen to keep an earlier release.
-  if (current === undefined || app.canary !== null || !isBarred(app, type, current)) return current;
+  if (current === undefined || !isBarred(app, type, current)) return current;
   const newest = newestReleases(app).find(
     ({ status, standsIn }) => status === 'succeeded' && standsIn === undefined,
   );
@@ -61,12 +60,15 @@ export function releaseOfData(app: App): Release | undefined {
   return (type && releaseOfType(app, type)) || current;
 }
 
-/** The types that this request scales up from zero. A deploy that lacked a type is not the owner's order. */
+/**
+ * The types that this request scales up from zero. A deploy that lacked a type is not the owner's order. With a
+ * canary, the owner has chosen to keep an earlier release.
+ */
 export function resumedTypes(
-  { formation }: App,
+  { formation, canary }: App,
   wanted: ReadonlyMap<ProcessType, { readonly quantity: number }>,
 ): readonly ProcessType[] {
-  return [...wanted].flatMap(([type, { quantity }]) => {
+  return [...(canary === null ? wanted : [])].flatMap(([type, { quantity }]) => {
     const before = formation.get(type);
     return quantity > 0 && before?.quantity === 0 && before.beforeDeploy === undefined ? type : [];
   });

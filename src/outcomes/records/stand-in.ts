@@ -39,9 +39,9 @@ export function configDrafts(on: OnApp, config: Change['config'], by: CommandCon
   const serving = currentRelease(app);
   if (isBehind(app) && serving && mayStandIn(on, serving, by) && wouldDiffer(app, serving, config))
     return pair(on, serving, change, by, 0, {});
-  const skips = by.hasLastWord === true && followsFailedCommand(on);
+  const skipsWith = by.hasLastWord === true && isOvertaken(app) ? serving?.slug?.id : undefined;
   return [
-    releaseDraft(state, by, { cause: 'config', slug: null, ...change, ...(skips && { skipsCommand: true }) }),
+    releaseDraft(state, by, { cause: 'config', slug: null, ...change, ...(skipsWith && { skipsWith }) }),
   ];
 }
 
@@ -115,16 +115,16 @@ function wouldDiffer(app: App, release: Release, config: Change['config']): bool
   return (
     Object.entries(config).some(
       ([key, value]) => !isSameSealed(release.config.get(key)?.value ?? null, value),
-    ) || ownersChanges(app, app, release).some(({ key }) => !Object.hasOwn(config, key))
+    ) || ownersChanges(app, app, release).some((key) => !Object.hasOwn(config, key))
   );
 }
 
-/** Whether the owner has changed a var since the fallback's code was last judged. */
+/** Whether the owner's vars differ from the fallback's, and from those with which its code was last judged. */
 function hasUntriedVars(app: App, fallback: Release): boolean {
   const judged = releasesAfter(app, fallback.number).find(
     (each) => isConfigChange(each, fallback) && (each.launches?.length ?? 0) > 0,
   );
-  return ownersChanges(app, app, fallback).some(({ by }) => by.number > (judged ?? fallback).number);
+  return [fallback, judged ?? fallback].every((each) => ownersChanges(app, app, each).length > 0);
 }
 
 function releasesAfter(app: App, number: number): readonly Release[] {
@@ -136,12 +136,11 @@ function releasesAfter(app: App, number: number): readonly Release[] {
   return found;
 }
 
-/** Whether the next release has live code, and a later deploy's release command has failed. That may have migrated some data. */
-function followsFailedCommand({ state, app }: OnApp): boolean {
+/** Whether the release command of newer code than the current is running, or has failed. It may have migrated some data. */
+function isOvertaken(app: App): boolean {
   const last = newestReleases(app)
     .take(RELEASES_MAX)
     .find(({ cause }) => isAllOrNothing(cause));
-  const serving = currentRelease(app);
-  if (last?.status !== 'failed' || last.cause === 'rollback' || serving === undefined) return false;
-  return isConfigChange(serving, snapshotOfHeads(state.releases)) && !isConfigChange(serving, last);
+  if (last === undefined || last.status === 'succeeded' || last.cause === 'rollback') return false;
+  return last.slug?.id !== currentRelease(app)?.slug?.id;
 }

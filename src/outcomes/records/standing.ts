@@ -75,7 +75,14 @@ function passedOnBy(release: Release, find: Find): Release | undefined {
 
 /** The highest rank wins, then the latest decision, and then the earliest record. */
 export function lastLaunch(launches: readonly Launch[]): Launch | undefined {
-  return launches.toSorted((a, b) => rankOf(b) - rankOf(a) || holdRank(b.hold) - holdRank(a.hold))[0];
+  // The other side of a split has seen the worker pass its trial.
+  const hasPassed = ({ isAboutErrors, failure, hold }: Launch): boolean =>
+    isAboutErrors === true &&
+    failure?.cause === 'crash' &&
+    launches.some(({ aftermath }) => aftermath && !aftermath.workers?.includes(hold?.type ?? ''));
+  return launches
+    .filter((each) => !hasPassed(each))
+    .sort((a, b) => rankOf(b) - rankOf(a) || holdRank(b.hold) - holdRank(a.hold))[0];
 }
 
 /** The order in which things can happen: the dynos fail, they stay up, errors begin, and errors end. */

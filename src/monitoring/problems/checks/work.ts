@@ -46,7 +46,7 @@ function unusedVars(app: App): readonly string[] {
   const current = currentRelease(app);
   // A release that stays for the sake of a volume still leaves the visitors to its fallback.
   const release = (current && holdOf(current)?.type === 'web' && readyFallback(app)) || current;
-  const names = release === undefined ? [] : ownersChanges(app, app, release).map(({ key }) => realName(key));
+  const names = release === undefined ? [] : ownersChanges(app, app, release).map(realName);
   if (names.length === 0) return [];
   const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '';
   return [`Your change of ${names.sort().slice(0, NAMES_MAX).join(', ')}${more} is not in use`];
