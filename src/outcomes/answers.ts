@@ -12,7 +12,7 @@ const RELEASES_MAX = 20;
 /** Programs say this while they warm up or migrate, and so does a proxy in front of them. */
 export const NOT_READY: readonly number[] = [SILENCE, 502, 503, 504];
 /** An app says this when it has lost its routes or its hostname. It may also mean it, so Kith only tells. */
-export const LOST: readonly number[] = [REDIRECT_LOOP, 400, 404, 410, 421];
+export const LOST: readonly number[] = [REDIRECT_LOOP, 400, 403, 404, 410, 421];
 /** What an app says when its owner has closed it. */
 export const CLOSED = 503;
 

@@ -187,8 +187,15 @@ test.each(['good', 'closed'] as const)(
 
 test('config with which web works stays, although the worker crashes', () => {
   const stage = new FallbackStage(1);
+  // The new worker crashes before it is up, so nothing replaces the old one.
+  const { onStart } = stage.at.runtime;
+  stage.at.runtime.onStart = (life) =>
+    life.slot.type === 'worker'
+      ? stage.sim.clock.after(0, () => stage.at.runtime.crash(life.dyno))
+      : onStart(life);
   stage.setMode('worker');
   stage.reach('accepted');
+  expect(stage.runningWith('MODE')).toEqual(['web.1 good 1 MODE=4']);
   expect([stage.shop.heldBack, releaseProblems(stage.shop).length]).toEqual([undefined, 1]);
 });
 

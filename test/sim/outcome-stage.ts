@@ -69,7 +69,11 @@ export class OutcomeStage extends Stage {
     for (let second = 0; second < seconds; second += 1) {
       for (const [path, status] of Object.entries(pages)) {
         const text = routerLogLine({ ...VISIT, code, path, status });
-        this.#lines.push({ peer: this.peer(0).state.self, timeUs: this.#lines.length + 1, text });
+        this.#lines.push({
+          peer: this.peer(0).state.self,
+          timeUs: this.peer(0).now().wall * 1_000 + this.#lines.length,
+          text,
+        });
       }
       this.run(1_000);
     }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { Random } from './random.ts';
+import type { ProcessType } from '../../src/ids.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { judgeAnswers, NO_ANSWERS } from '../../src/outcomes/judge/step-answers.ts';
 import { releaseProblems } from '../../src/monitoring/problems/checks/work.ts';
@@ -138,7 +139,7 @@ test('a healthy release costs one request to each dyno and one op, and is then l
   stage.visit({ '/': 200 }, 3);
   stage.questions.ask = 0;
   change(200);
-  stage.visit({ '/': 200 }, 15);
+  stage.visit({ '/': 200 }, 12 * 60);
   expect(stage.outcomes()).toEqual(['live']);
   const { read } = stage.questions;
   stage.visit({ '/': 500 }, 60);
@@ -232,7 +233,8 @@ test.each<[Record<string, number>, string | undefined]>([
   [{ '/': 503 }, 'Visitors get 503 from /, which worked before'],
   [{ '/a': 404, '/': 200 }, 'Visitors get 404 from /a, which worked before'],
   [{ '/reset/k3y': 500 }, 'Visitors get 500 from /reset/*, which worked before'],
-  [{ '/old': 500, '/new': 500 }, undefined],
+  [{ '/a': 403, '/': 200 }, 'Visitors get 403 from /a, which worked before'],
+  [{ '/new': 500, '/': 200 }, 'Many visitors get 500, which they did not before'],
   [{ '/app.js': 404, '/reset/k3y': 404, '/scan': 404 }, undefined],
 ])('visits like %o fail nothing, and the warning is: %s', (pages, reason) => {
   const { stage, peer, change } = answering(200, { isChecked: false });
@@ -244,6 +246,19 @@ test.each<[Record<string, number>, string | undefined]>([
   expect([stage.outcomes(), warning()]).toEqual([['live'], reason]);
   stage.visit(before, 60);
   expect([warning(), peer.duties]).toEqual([undefined, []]);
+});
+
+test('errors that begin minutes after a release are told, unless the old one had them too', () => {
+  const { stage, peer, change } = answering(200);
+  const warning = () => warningOf(stage.app(peer, stage.id), stage.release(peer))?.reason;
+  stage.visit({ '/': 200 }, 5);
+  change(200);
+  stage.visit({ '/': 200 }, 240);
+  stage.visit({ '/': 503 }, 90);
+  expect(warning()).toBe('Many visitors get 503, which they did not before');
+  change(200);
+  stage.visit({ '/new': 500 }, 90);
+  expect(warning()).toBeUndefined();
 });
 
 test('a front page that turns into a 404 is told, also after a change of config, until a day has passed', () => {
@@ -277,7 +292,9 @@ test.each([
 });
 
 test("if the old dyno has stopped first, its last visitor's answer counts", () => {
-  const { stage, change } = answering(200);
+  const { stage, peer, change } = answering(200);
+  stage.do(peer, { type: 'formation.singleton', app: stage.id, process: 'web' as ProcessType, on: true });
+  stage.run(60_000);
   stage.visit({ '/': 500 }, 1);
   stage.status = null;
   change(500);

@@ -15,6 +15,8 @@ const TRAVEL_MS = 5_000;
 /** The body may be an endless stream. */
 const BODY_MS = 500;
 const REDIRECTS_MAX = 6;
+/** Some apps hang up on anything that does not look like a browser. They get the second name. */
+const AGENTS = ['kith-release-check', 'Mozilla/5.0 (compatible; kith-release-check)'] as const;
 
 const service: PeerService<{ readonly dyno: string }, { readonly status: number | null }> = {
   name: 'front-page',
@@ -59,11 +61,12 @@ export async function frontPageStatus(
   const deadline = performance.now() + ANSWER_MS;
   let page = new URL('/', url);
   let hasCookie = false;
+  let agent: string = AGENTS[0];
   for (let redirects = 0; ; redirects += 1) {
     const headers = {
       host: page.host,
       accept: 'text/html,*/*',
-      'user-agent': 'kith-release-check',
+      'user-agent': agent,
       'x-forwarded-proto': page.protocol.slice(0, -1),
       'x-forwarded-port': page.port || (page.protocol === 'https:' ? '443' : '80'),
       // Apps rely on the router's header. This address is for documentation, so no app trusts it.
@@ -82,6 +85,10 @@ export async function frontPageStatus(
       return head;
     }).catch((error: unknown) => (isShortage(error as NodeJS.ErrnoException) ? null : ('closed' as const)));
     if (answer === null || closing.aborted) return null;
+    if (answer === 'closed' && agent === AGENTS[0]) {
+      agent = AGENTS[1];
+      continue;
+    }
     if (answer === 'late' || answer === 'closed') return SILENCE;
     const { status, location } = answer;
     const next =
@@ -89,7 +96,7 @@ export async function frontPageStatus(
     if (next === null || (next.hostname !== page.hostname && isOwn?.(next.hostname) !== true)) return status;
     // A browser would send the cookie, and that may end the loop.
     hasCookie ||= answer.setsCookie;
-    if (next.href === page.href || redirects === REDIRECTS_MAX) return hasCookie ? status : REDIRECT_LOOP;
+    if (next.href === page.href || redirects >= REDIRECTS_MAX) return hasCookie ? status : REDIRECT_LOOP;
     page = next;
   }
 }

@@ -58,7 +58,8 @@ export function lookAtLaunch(
   const types = wantedFormation(app, release).map(({ type }) => type);
   if (types.length === 0) return over(whyIdle(release));
   const up = `Waiting for ${types.join(', ')} to start... up.`;
-  if (verdict.release.outcome?.state === 'live') return over(up, `${release.label} is live.`, ...notes);
+  if (verdict.release.outcome?.state === 'live')
+    return over(up, `${release.label} is live.`, ...droppedTypes(app, release), ...notes);
   const late = types.filter((type) => !mine.some((dyno) => dyno.type === type && dyno.state === 'up'));
   const isPatient = passedMs < PATIENCE_MS;
   const checks = types.flatMap((type) => checksOf(app, release.slug, type as ProcessType).checks);
@@ -92,6 +93,18 @@ export function lookAtLaunch(
       ? explainWait(late, app, release)
       : `${crashed.name} ${crashed.last_end}. Trying again...`;
   return { isOver: false, lines: isPatient ? [] : [checks.length > 0 ? explainChecks(late, mine) : wait] };
+}
+
+/** A renamed process type would stop its work without a word. */
+function droppedTypes({ formation, releases }: App, { label, slug, fallback }: Release): readonly string[] {
+  const since = (fallback && releases.get(fallback)?.number) ?? Infinity;
+  return [...formation.values()].flatMap(({ type, beforeDeploy }) =>
+    beforeDeploy !== undefined &&
+    beforeDeploy.release >= since &&
+    !Object.hasOwn(slug?.processTypes ?? {}, type)
+      ? ` !     ${type} has stopped, because ${label} has no such process type. To start another: kith ps:scale TYPE=${beforeDeploy.quantity} -a APP`
+      : [],
+  );
 }
 
 /** What a failed deploy has left behind. Empty unless it had a release command, and older code has run on the data. */

@@ -28,10 +28,14 @@ import { releaseOfType } from '../../outcomes/records/resumed.ts';
 import { variantsOf } from '../../ledger/releases/variants.ts';
 import { SERVER_TYPE, servesOneAddon, soleReservationMiB } from '../../lib/databases/servers.ts';
 import { awaitsData } from '../../ledger/apps/trash/awaited-data.ts';
-import { readyFallback, retriedRelease, withFallbackCurrent } from '../../outcomes/records/fallback.ts';
+import {
+  readyFallback,
+  retriedRelease,
+  stopsOldDynos,
+  withFallbackCurrent,
+} from '../../outcomes/records/fallback.ts';
 import { holdOf } from '../../outcomes/records/standing.ts';
 import { TEST_INDEX } from '../../lib/names/test-dyno.ts';
-import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
 import { slugTimeoutsOf } from '../../ledger/containers/slug-timeouts.ts';
 
 type Made = { readonly members: View['members']; readonly slots: readonly WantedSlot[] };
@@ -223,7 +227,7 @@ function slotsOf(
       ...(isSingleton(app, entry.type) ? { singleton: true } : {}),
       ...pinOf(view, app, entry),
       ...(checks.length === 0 ? {} : { checks }),
-      ...(release.isForced && outcomeOf(app, release)?.state === 'failed' && { isForced: true }),
+      ...(stopsOldDynos(app, release, entry.type) && { isForced: true }),
     });
   }
   return slots;

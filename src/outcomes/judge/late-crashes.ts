@@ -21,7 +21,7 @@ export type LateCrashes = {
   readonly reported: ReadonlyMap<string, number>;
   /** Each slot's crashes since the first look. A quick series counts once, because a short outage causes that. */
   readonly bySlot: ReadonlyMap<string, { readonly count: number; readonly at: number }>;
-  readonly last: { readonly at: number; readonly name: string; readonly isTold: boolean } | null;
+  readonly last: { readonly at: number; readonly news: string; readonly isTold: boolean } | null;
   readonly upSince: ReadonlyMap<string, number>;
   /** The types of which a dyno has run for long, or has ended with status 0. */
   readonly proven: ReadonlySet<string>;
@@ -48,7 +48,7 @@ export function stepLateCrashes(
     bySlot.set(slot, { count: count + Number(now - at >= sight.steadyMs), at: now });
     last = {
       at: now,
-      name: `${type}.${index}`,
+      news: `${type}.${index} ${dyno.hasEnded ? 'has ended with status 0, whereas the old one kept running' : 'has crashed since it went live'}`,
       isTold: last !== null || added > 1 || now - beganAt < SOON_MS,
     };
   }
@@ -80,9 +80,7 @@ export function mayStillCrash({ beganAt, last }: LateCrashes, now: number): bool
 export function crashWarning(crashes: LateCrashes, now: number): Warning | null | undefined {
   if (!mayStillCrash(crashes, now)) return null;
   const { last } = crashes;
-  return last?.isTold
-    ? { cause: 'crashes', reason: `${last.name} has crashed since it went live` }
-    : undefined;
+  return last?.isTold ? { cause: 'crashes', reason: last.news } : undefined;
 }
 
 /** The types that can send a release back after it is live: those of new code whose old dynos did not crash. */

@@ -53,7 +53,7 @@ const PAUSE_MS = { min: 1_000, max: 60_000 } as const;
 /** Covers the last answers of the old dynos, and the delay of routes and log lines. */
 const SWITCH_MS = 2_000;
 /** Times since the switch: until pages that are not ready cause a warning, and until good answers may end the watch. */
-const PAGES_MS = { warmUp: 30_000, early: 120_000 } as const;
+const PAGES_MS = { warmUp: 30_000, early: 10 * 60_000 } as const;
 const PATH_CHARS_MAX = 100;
 
 export type AnswerSight = {
@@ -224,6 +224,10 @@ function hadFrontPage({ old }: Answers, { app, release }: AnswerSight): boolean 
 /** What to tell about other pages, like `frontPageWarning`. */
 export function pagesWarning({ visits }: Answers, hasTold: boolean): Warning | null | undefined {
   const broken = brokenPages(visits);
+  if (broken === null && visits.rate === 'bad') {
+    const status = visits.statuses.findLast((each) => each >= 500);
+    return { cause: 'pages', reason: `Many visitors get ${status}, which they did not before` };
+  }
   // A watch that began after the warning does not know its pages.
   if (broken === null) return hasTold ? null : undefined;
   const [path, { status }] = [plainLine(hideIds(broken.path), PATH_CHARS_MAX), broken];

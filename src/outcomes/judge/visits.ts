@@ -9,6 +9,8 @@ const RECENT_MAX = 10;
 const ERRORS_MIN = 5;
 /** After so many good answers, errors are a fault of the app and not of its release. */
 const PROOF = 100;
+/** Of the last so many visits, this many errors begin a warning, and that few end it. */
+const RATE = { visits: 50, begins: 10, ends: 2 } as const;
 /** A dyno has answered, hung (H12) or closed the connection (H13). A visitor cannot put a quote into a field. */
 const ANSWERED =
   /^at=(?:info|error code=H1[23](?: \w+="[^"]*")+) method=(\S+) path="([^"]*)" host=(\S*) .*" dyno=web\.\S+ \S+ \S+ status=(\d+)/;
@@ -25,6 +27,10 @@ export type Visits = {
   readonly owed: ReadonlySet<string>;
   readonly recent: readonly Visit[];
   readonly successes: number;
+  /** The statuses of the latest visits, on either side of the switch. */
+  readonly statuses: readonly number[];
+  /** `unknown` if the old release had no visitors, or gave them errors too. */
+  readonly rate: 'unknown' | 'good' | 'bad';
   /** How often each owed page has failed, and its latest visit. */
   readonly failures: ReadonlyMap<string, Visit & { readonly count: number }>;
 };
@@ -35,6 +41,8 @@ export const NO_VISITS: Visits = {
   owed: new Set(),
   recent: [],
   successes: 0,
+  statuses: [],
+  rate: 'unknown',
   failures: new Map(),
 };
 
@@ -49,8 +57,19 @@ export function withVisits(
   const marks = new Map([...before.marks, ...unread.map(({ peer, timeUs }) => [peer, timeUs] as const)]);
   const visits = unread.flatMap(parseVisit);
   const worked = visits.filter(({ status }) => status < 400).map(({ page }) => page);
-  if (!before.hasSwitched)
-    return { ...before, marks, hasSwitched, owed: new Set([...before.owed, ...worked].slice(-PAGES_MAX)) };
+  const told = visits
+    .map(({ status }) => status)
+    .filter((status) => !before.hasSwitched || !excused.ofWarning.includes(status));
+  const statuses = [...before.statuses, ...told].slice(-RATE.visits);
+  const errors = statuses.filter((status) => status >= 500).length;
+  if (!before.hasSwitched) {
+    // Later readings may hold the first answers of the new release.
+    const isGood = before.statuses.length === 0 && statuses.length > errors && errors <= RATE.ends;
+    const rate = isGood ? 'good' : before.rate;
+    const owed = new Set([...before.owed, ...worked].slice(-PAGES_MAX));
+    return { ...before, marks, hasSwitched, statuses, rate, owed };
+  }
+  const isBad = errors >= RATE.begins || (before.rate === 'bad' && errors > RATE.ends);
   const owed = before.owed.difference(new Set(worked));
   const failures = new Map([...before.failures].filter(([page]) => owed.has(page)));
   for (const visit of visits)
@@ -65,6 +84,8 @@ export function withVisits(
     marks,
     owed,
     failures,
+    statuses,
+    rate: before.rate === 'unknown' ? 'unknown' : isBad ? 'bad' : 'good',
     recent: [...before.recent, ...telling].slice(-RECENT_MAX),
     successes: before.successes + worked.length,
   };
@@ -72,7 +93,7 @@ export function withVisits(
 
 /** Each build renames its assets, so a missing file says nothing. */
 function isBroken({ status, path }: Visit): boolean {
-  return status >= 500 || (status === 404 && !/\.(?!html?$|php$)\w+$/.test(path));
+  return status >= 500 || ([403, 404].includes(status) && !/\.(?!html?$|php$)\w+$/.test(path));
 }
 
 /** The commonest failure among the pages that have not worked in this release, once there are enough to tell. */
@@ -80,7 +101,7 @@ export function brokenPages({ failures }: Visits): { readonly path: string; read
   const all = [...failures.values()].sort((a, b) => b.count - a.count);
   // A client may keep asking for one record that was deleted.
   const countOf = ({ status, path, count }: (typeof all)[number]): number =>
-    status === 404 && /\d/.test(path) ? 1 : count;
+    status < 500 && /\d/.test(path) ? 1 : count;
   return all.reduce((sum, each) => sum + countOf(each), 0) >= ERRORS_MIN ? (all[0] ?? null) : null;
 }
 
@@ -113,9 +134,13 @@ export function haveRecovered({ recent }: Visits): boolean {
   return recent.length >= ERRORS_MIN && errors.length <= recent.length / RECENT_MAX;
 }
 
-/** @param isEarly a busy app has its good answers before a rare page has had a visitor */
-export function canBreak({ hasSwitched, owed, successes, failures }: Visits, isEarly: boolean): boolean {
-  return !hasSwitched || (owed.size > 0 && (isEarly || successes < PROOF || failures.size > 0));
+/** @param isEarly a release may break after its first good answers, or on a page that is seldom visited */
+export function canBreak(
+  { hasSwitched, owed, successes, failures, rate }: Visits,
+  isEarly: boolean,
+): boolean {
+  if (!hasSwitched || rate === 'bad' || failures.size > 0) return true;
+  return isEarly ? rate === 'good' || owed.size > 0 : owed.size > 0 && successes < PROOF;
 }
 
 function parseVisit({ text }: RouterLine): Visit | [] {

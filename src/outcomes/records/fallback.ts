@@ -17,7 +17,7 @@ import type { Release } from '../../ledger/releases/release-types.ts';
 import { slugKey } from '../../ledger/releases/type-images.ts';
 import { withUnsets } from '../../ledger/releases/shared-config.ts';
 import { isSameSealed } from '../../ledger/same-sealed.ts';
-import { holdOf, standingOf } from './standing.ts';
+import { holdOf, lastLaunch, standingOf } from './standing.ts';
 
 export function fallbackOf({ releases }: Pick<App, 'releases'>, { fallback }: Release): Release | undefined {
   return fallback === undefined ? undefined : releases.get(fallback);
@@ -38,6 +38,18 @@ export function retriedRelease(app: App): Release | undefined {
   const release = heldRelease(app);
   if (release === undefined || release.waitsFor === app.current) return undefined;
   return holdOf(release)?.stage === 'ended' ? undefined : release;
+}
+
+/**
+ * Whether a type's old dynos stop although the new ones do not come up. That takes a forced release, or config that web
+ * has accepted. An old worker would otherwise go on with a former database or secret.
+ */
+export function stopsOldDynos(app: App, release: Release, type: string): boolean {
+  if (lastLaunch(release.launches?.filter(({ isCanary }) => !isCanary) ?? [])?.failure == null) return false;
+  if (release.isForced === true) return true;
+  const [hold, fallback] = [holdOf(release), fallbackOf(app, release)];
+  const isAccepted = hold?.stage === 'accepted' && hold.isTolerated === true;
+  return type !== 'web' && isAccepted && fallback !== undefined && isConfigChange(release, fallback);
 }
 
 /** Whether the newest release does not run, or has newer code than the current one. */
@@ -89,7 +101,7 @@ export function hasSameCode(a: Pick<Release, 'slug'>, b: Pick<Release, 'slug'> |
 /** Whether two releases differ only in config. One image may be deployed with other commands. */
 export function isConfigChange(release: Pick<Release, 'slug'>, fallback: Pick<Release, 'slug'>): boolean {
   const commandsOf = ({ slug }: Pick<Release, 'slug'>): string =>
-    JSON.stringify(Object.entries(slug?.processTypes ?? {}).sort());
+    JSON.stringify(Object.entries(slug?.processTypes ?? {}).sort(([a], [b]) => (a < b ? -1 : 1)));
   return hasSameCode(release, fallback) && commandsOf(release) === commandsOf(fallback);
 }
 

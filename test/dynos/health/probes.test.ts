@@ -148,3 +148,13 @@ test.each([
   const page = { target, url: 'http://blog.test', isOwn: (name: string) => name === 'www.blog.test' };
   expect(await frontPageStatus(page, new AbortController().signal)).toBe(status);
 });
+
+test('an app that hangs up on all but browsers has answered', async () => {
+  const server = createServer(({ headers, socket }, response) =>
+    headers['user-agent']?.startsWith('Mozilla/') ? response.end() : socket.destroy(),
+  ).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const target = { host: '127.0.0.1', port: (server.address() as AddressInfo).port, isHttp2: false };
+  expect(await frontPageStatus({ target, url: 'http://blog.test' }, new AbortController().signal)).toBe(200);
+});
