@@ -127,7 +127,7 @@ test('commands say which release serves, and which config changes are not in use
   expect(findings).toContain('v4 still serves');
   expect(findings + (await ash.kith(['peers', '--json']))).not.toContain('web.201');
 
-  expect(await notes('config:set KEY=new')).toContain('in use only once v6 is live');
+  expect(await notes('config:set KEY=new')).toContain('not in use yet: v6');
   await expect.poll(async () => (await shop('releases:info')).stdout, SOON).toMatch(/Outcome: +live/);
   expect(await notes('config')).toBe('');
   await shop('config:set STOP=1');

@@ -152,11 +152,11 @@ test('a push that crashes fails, and can be repeated or amended at any host', SL
   await birch.kith(['ps:wait', '--strict', '-a', 'site']);
   expect(await repo.refsAt(birch, 'site')).toContain(amended);
   await repo.commit(siteOf('four'));
-  expect(must(await repo.push(ash, 'site')).stderr).toMatch(/v8 is live.*deployed to Kith/s);
+  expect(must(await repo.push(ash, 'site')).stderr).toMatch(/v9 is live.*deployed to Kith/s);
   expect((await ash.dynos('site')).filter(({ state }) => state === 'up')).toHaveLength(1);
   expect(await ash.tryKith(['rollback', 'v4', '-a', 'site'])).toMatchObject({
     status: 1,
-    stderr: expect.stringContaining('v8 still serves') as string,
+    stderr: expect.stringContaining('v9 still serves') as string,
   });
 });
 

@@ -99,7 +99,7 @@ test('ps:wait accepts a worker that ends with status 0, as the old one did', SLO
 test('a live release that looks broken is told of, and fails no command', SLOW, async () => {
   const repo = await liveShop('lost');
   await repo.commit(shop('lost'));
-  const warning = /is live, but may be broken.*404.*kith rollback -a lost/s;
+  const warning = /is live, but may be broken.*404.*kith rollback v3 -a lost/s;
   expect(must(await repo.push(ash, 'lost')).stderr).toMatch(warning);
   for (const command of ['ps', 'releases', 'ps:wait'])
     expect(await onTerminal(`${command} -a lost`)).toMatch(warning);

@@ -270,6 +270,15 @@ function failOn(stage: FallbackStage, peer: SimPeer, name: string, isSo: () => b
     if (`${slot.type} ${slot.command}` === name && state.tag === 'up') peer.runtime.crash(dyno);
 }
 
+test('a release that exits for its first seconds goes live without a failure', () => {
+  const stage = new FallbackStage(1);
+  stage.ship('crash');
+  stage.run(12_000);
+  stage.isMended = true;
+  stage.reach('live', 60_000);
+  expect(stage.newest.launches).toHaveLength(1);
+});
+
 test('a short outage does not take back a new worker', () => {
   const stage = new FallbackStage(1);
   stage.ship('good');

@@ -47,7 +47,10 @@ export async function followChange(
     return screen.note('The change may not be in use yet. See `kith releases -a APP`');
   const fate = fateOf(first, releases);
   // The user may be repeating a command that was interrupted.
-  if (!isNew && (fate.tag !== 'pending' || !first.inherits_code)) return warnOfUnusedVars(context, keys);
+  if (!isNew && (fate.tag !== 'pending' || !first.inherits_code)) {
+    await warnOfUnusedVars(context, keys);
+    return warnOfFailure(screen, newest);
+  }
   warnOfFailedCommand(context, releases);
   try {
     const waits = screen.isForPerson && fate.tag === 'pending';

@@ -10,9 +10,10 @@ export type CrashCount = {
   /** Crashes that no host reports any more, by dyno name. */
   readonly earlier: ReadonlyMap<string, number>;
   readonly firstAt: number | null;
+  readonly lastAt: number | null;
 };
 
-export const NO_CRASHES: CrashCount = { seen: [], earlier: new Map(), firstAt: null };
+export const NO_CRASHES: CrashCount = { seen: [], earlier: new Map(), firstAt: null, lastAt: null };
 
 export function countCrashes(before: CrashCount, dynos: readonly DynoResource[], now: number): CrashCount {
   const seen = dynos.filter(({ crashes = 0 }) => crashes > 0);
@@ -21,7 +22,18 @@ export function countCrashes(before: CrashCount, dynos: readonly DynoResource[],
     if (!seen.some((dyno) => dyno.name === name && dyno.peer?.id === peer?.id))
       earlier.set(name, (earlier.get(name) ?? 0) + crashes);
   }
-  return { seen, earlier, firstAt: before.firstAt ?? (seen.length > 0 ? now : null) };
+  const hasNew = seen.some(
+    ({ name, peer, crashes }) =>
+      !before.seen.some(
+        (dyno) => dyno.name === name && dyno.peer?.id === peer?.id && dyno.crashes === crashes,
+      ),
+  );
+  return {
+    seen,
+    earlier,
+    firstAt: before.firstAt ?? (hasNew ? now : null),
+    lastAt: hasNew ? now : before.lastAt,
+  };
 }
 
 /** A dyno that has not crashed on its new host gets its chance there. */

@@ -80,6 +80,8 @@ export type LaunchWatch = {
   readonly launchingAt: number;
   readonly answers: Answers;
   readonly habits: Habits;
+  /** The types of which a new dyno has been up. */
+  readonly started: ReadonlySet<string>;
   /** The types that have done their work and ended, so they need not stay up. */
   readonly ended: ReadonlySet<string>;
   /** Null until the release is live. */
@@ -104,6 +106,7 @@ export function beginWatch(now: number): LaunchWatch {
     launchingAt: now,
     answers: NO_ANSWERS,
     habits: new Map(),
+    started: new Set(),
     ended: new Set(),
     late: null,
     hasSeenPages: false,
@@ -311,6 +314,7 @@ function lookAtDynos(
   const ended = new Set([...before.ended, ...endingTypes(habits, sight)]);
   const formation = wantedFormation(app, release).filter(({ type }) => !ended.has(type));
   const goal = { release: releaseUuid(release.id), formation, steadyMs, isPatient: app.group !== null };
+  const started = dynos.filter((dyno) => dyno.release.id === goal.release && dyno.state === 'up');
   const hasStalled = now - before.lookedAt > GAP_MS_MAX;
   const known = hasStalled ? { ...before.steadiness, upSince: UNSEEN.upSince } : before.steadiness;
   const unplaced = whyUnplaced(sight);
@@ -320,6 +324,7 @@ function lookAtDynos(
   const state = {
     ...before,
     habits,
+    started: new Set([...before.started, ...started.map(({ type }) => type)]),
     ended,
     delayedMs,
     beganAt: before.beganAt + addedMs,
@@ -348,13 +353,16 @@ function hasBegun({ app, release, peers }: LaunchSight): boolean {
 }
 
 function failureOf(
-  { steadiness, beganAt, lookedAt, placedAt, startingAt, portsAt }: LaunchWatch,
-  { view, app, steadyMs }: LaunchSight,
+  watch: LaunchWatch,
+  sight: LaunchSight,
   unplaced: string | null,
   closed: DynoFact | undefined,
 ): Failure | null {
+  const { steadiness, beganAt, lookedAt, placedAt, startingAt, portsAt } = watch;
+  const { view, app, steadyMs } = sight;
   if (steadiness.tag === 'steady') return null;
-  if (steadiness.tag === 'failed') return crashFailure(steadiness.dyno);
+  if (steadiness.tag === 'failed')
+    return mayAwaitService(watch, steadiness.dyno, sight) ? null : crashFailure(steadiness.dyno);
   if (steadiness.tag === 'starting' && unplaced !== null && lookedAt - placedAt >= DOWN_MS)
     return { cause: 'unplaced', reason: unplaced.slice(0, REASON_CHARS_MAX) };
   const checksMs = startLimitMs(knownSlots(view, app).flatMap(({ checks = [] }) => checks));
@@ -372,6 +380,24 @@ function failureOf(
     cause: 'timeout',
     reason: `Not every dyno has stayed up after ${Math.round(limitMs / 60_000)} minutes`,
   };
+}
+
+/**
+ * A program that exits until its database answers has had its four crashes within seconds. While the old dyno runs on
+ * and no new one has come up, waiting harms nobody, so the crashes must also last for the steady time.
+ */
+function mayAwaitService(
+  { steadiness: { crashes }, started }: LaunchWatch,
+  dyno: DynoResource,
+  { view, app, release, steadyMs }: LaunchSight,
+): boolean {
+  return (
+    (crashes.lastAt ?? Infinity) - (crashes.firstAt ?? 0) < steadyMs &&
+    checkFailure(dyno) === null &&
+    !started.has(dyno.type) &&
+    release.fallback !== undefined &&
+    knownSlots(view, app).some((slot) => slot.type === dyno.type && !stopsFirst(slot))
+  );
 }
 
 /** The time that `boot_timeout` and `stop_timeout` add to a deploy. A start as in Docker has its own allowance. */
