@@ -1,5 +1,6 @@
 import { NEVER_PASSED } from '../../ledger/health-checks/start-limit.ts';
 import type { DynoResource } from '../../api/dynos/dyno.ts';
+import type { Failure } from '../records/outcome-types.ts';
 import { CRASHES_FINAL } from '../limits.ts';
 
 type LaunchDyno = Pick<
@@ -32,6 +33,12 @@ export function describeCrash(dyno: LaunchDyno): string {
   const failure = checkFailure(dyno);
   if (failure !== null) return `${name} ${failure}`;
   return `${name} keeps crashing${end ? `: it ${end}` : ''}`;
+}
+
+export function crashFailure(dyno: LaunchDyno): Failure {
+  // The brackets hold the output of a check or of the runtime.
+  const reason = describeCrash(dyno).replace(/ \(.*/s, '');
+  return { cause: checkFailure(dyno) !== null ? 'health_check' : 'crash', reason };
 }
 
 /** A changed setting replaces a dyno without a new release. The old one stays up, which says nothing about the new. */

@@ -1,7 +1,7 @@
 import { listedDynos } from '../../api/dynos/autosleep.ts';
 import { releaseUuid } from '../../api/ids.ts';
-import { dynoResource, runningDynos, type DynoResource } from '../../api/dynos/dyno.ts';
-import { checkFailure, describeCrash } from './hopeless-dynos.ts';
+import type { DynoResource } from '../../api/dynos/dyno.ts';
+import { checkFailure, crashFailure } from './hopeless-dynos.ts';
 import { describeUnplaced } from '../../api/dynos/slot-dyno.ts';
 import { stepSteadiness, UNSEEN, type Steadiness } from './steadiness.ts';
 import type { LocalPeer } from '../../interfaces/local-peer.ts';
@@ -9,7 +9,7 @@ import type { CommandOf } from '../../ledger/command.ts';
 import { startLimitMs } from '../../ledger/health-checks/start-limit.ts';
 import { isNews } from '../records/decide-outcome.ts';
 import { outcomeOf, wantedFormation } from '../records/outcome-of.ts';
-import type { Aftermath, Failure, Launch } from '../records/outcome-types.ts';
+import type { Failure, Launch } from '../records/outcome-types.ts';
 import { knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
 import type { Step } from '../../step.ts';
 import { nameApp } from '../../lib/text/name-app.ts';
@@ -22,7 +22,6 @@ import type { DynoFact } from '../../facts.ts';
 import { hasErrors } from '../records/has-errors.ts';
 import {
   awaitsVisitors,
-  frontPageWarning,
   isUnproven,
   judgeAnswers,
   NO_ANSWERS,
@@ -33,7 +32,7 @@ import {
   type Question,
   type Reply,
 } from './step-answers.ts';
-import { aftermathOf, holdOf, lastLaunch, standingOf } from '../records/standing.ts';
+import { holdOf, lastLaunch } from '../records/standing.ts';
 import { fallbackOf, readyFallback } from '../records/fallback.ts';
 import { asksNewDynos, hasAnswered } from '../records/must-answer.ts';
 import { planHold } from '../rule.ts';
@@ -43,16 +42,10 @@ import type { WantedSlot } from '../../dynos/placement/types.ts';
 import { runsAsInDocker } from '../../dynos/life/runs-as-in-docker.ts';
 import { isGoodAnswer } from '../../lib/reports/answer-status.ts';
 import { AFTERMATH_MS } from '../limits.ts';
-import { hasAftermath, nextAftermath } from './aftermath.ts';
-import { endingTypes, withHabits, type Habits } from './habits.ts';
-import {
-  crashWarning,
-  hopelessWorker,
-  mayStillCrash,
-  stepLateCrashes,
-  workersOnTrial,
-  type LateCrashes,
-} from './late-crashes.ts';
+import { aftermathAt, recordAfterLive, type LiveWatch } from './after-live.ts';
+import { hasAftermath } from './aftermath.ts';
+import { endingTypes, withHabits } from './habits.ts';
+import { mayStillCrash, stepLateCrashes, workersOnTrial } from './late-crashes.ts';
 import { addDelay } from '../../lib/limits/start-delay.ts';
 
 /** After a longer gap between two looks, this agent has stalled, and its facts are stale. */
@@ -64,7 +57,7 @@ const PORT_MS_MAX = 5 * 60_000;
 export type LaunchSight = AnswerSight & { readonly unplaced: ReturnType<LocalPeer['unplaced']> };
 
 /** Times are by the judging peer's monotonic clock. */
-export type LaunchWatch = {
+export type LaunchWatch = LiveWatch & {
   readonly beganAt: number;
   readonly lookedAt: number;
   /** The last look at which every dyno had a host. */
@@ -76,18 +69,10 @@ export type LaunchWatch = {
   /** How long busy hosts have delayed the dynos. `beganAt` and `portsAt` move along with it. */
   readonly delayedMs: number;
   readonly steadiness: Steadiness;
-  /** The last look at which the release was not live. */
-  readonly launchingAt: number;
-  readonly answers: Answers;
-  readonly habits: Habits;
   /** The types of which a new dyno has been up. */
   readonly started: ReadonlySet<string>;
   /** The types that have done their work and ended, so they need not stay up. */
   readonly ended: ReadonlySet<string>;
-  /** Null until the release is live. */
-  readonly late: LateCrashes | null;
-  /** This watch has found broken pages, so it also knows when they work again. */
-  readonly hasSeenPages: boolean;
   /** See `Evidence`. */
   readonly isExcused: boolean;
   /** Null unless the release was held back at the last look. */
@@ -175,7 +160,8 @@ function stepRunning(
     asksNewDynos(sight.view, app);
   const verdict = hasStarted || isBlocked || steadiness.tag === 'steady' ? judged : null;
   const failure = verdict?.tag === 'failing' ? verdict.failure : looked.failure;
-  if (isLive && failure === null) return { state, effects: [...effects, ...afterLive(state, sight, now)] };
+  if (isLive && failure === null)
+    return { state, effects: [...effects, ...recordIfNews(sight, recordAfterLive(state, sight, now))] };
   if (verdict?.tag !== 'sound' && failure === null) return { state, effects };
   const upMs = (dyno: string): number => now - (steadiness.upSince.get(dyno) ?? Infinity);
   const crashed = steadiness.tag === 'failed' ? steadiness.dyno.type : undefined;
@@ -198,59 +184,6 @@ function stepRunning(
     ...(aftermath && { aftermath }),
   };
   return { state, effects: [...effects, ...recordIfNews(sight, launch)] };
-}
-
-/** A live release gets a record for its first good answer, for a change of its aftermath, and if a worker sends it back. */
-function afterLive(
-  watch: LaunchWatch,
-  sight: LaunchSight,
-  now: number,
-): readonly CommandOf<'release.outcome'>[] {
-  const { late, answers } = watch;
-  const workers = (aftermathOf(sight.release)?.workers ?? []).filter((type) => !late?.proven.has(type));
-  const back = lateFailure(watch, workers, sight);
-  if (back !== undefined) return recordIfNews(sight, back);
-  const aftermath = aftermathAt(watch, workers, sight, now);
-  return recordIfNews(sight, {
-    isCanary: sight.release.id !== sight.app.current,
-    failure: null,
-    ...(answers.hasAnswered && { hasAnswered: true }),
-    ...(aftermath && { aftermath }),
-  });
-}
-
-/** Undefined unless the release is to be held back. Otherwise the crashes only cause a warning. */
-function lateFailure(
-  { late, habits }: LaunchWatch,
-  workers: readonly string[],
-  sight: LaunchSight,
-): Launch | undefined {
-  const { view, app, release, peers } = sight;
-  const id = late === null ? undefined : hopelessWorker(late, workers, sight)?.dyno;
-  const dyno = runningDynos(app, peers).find((each) => each.dyno === id);
-  if (dyno === undefined) return undefined;
-  const failure = { ...crashFailure(dynoResource(view, app, dyno)), cause: 'crash' };
-  const evidence = { failure, crashed: dyno.type, isExcused: false, habits, watchedMs: 0 };
-  const hold = planHold(sight, { ...evidence, upMs: () => Infinity });
-  if (hold === undefined || hold === 'wait') return undefined;
-  const launch = { isCanary: false, failure, isAboutErrors: true, hold } as const;
-  return standingOf({ ...release, launches: [...(release.launches ?? []), launch] }) === 'held'
-    ? launch
-    : undefined;
-}
-
-function aftermathAt(
-  { answers, late, hasSeenPages, launchingAt }: LaunchWatch,
-  workers: readonly string[],
-  sight: LaunchSight,
-  now: number,
-): Aftermath | undefined {
-  const warnings = {
-    crashes: late === null ? undefined : crashWarning(late, now),
-    front_page: frontPageWarning(answers, sight),
-    pages: pagesWarning(answers, hasSeenPages),
-  };
-  return nextAftermath(sight, { warnings, workers, liveMs: now - launchingAt });
 }
 
 /** Hosts keep visitors from a new dyno's errors only if the ledger says that the app has answered well. */
@@ -407,12 +340,6 @@ function grantedMs(slots: readonly WantedSlot[]): number {
     const seconds = (runsAsInDocker(slot) ? 0 : bootSeconds) + (stopsFirst(slot) ? stopSeconds : 0);
     return Math.max(longestMs, seconds * 1_000);
   }, 0);
-}
-
-export function crashFailure(dyno: DynoResource): Failure {
-  // The brackets hold the output of a check or of the runtime.
-  const reason = describeCrash(dyno).replace(/ \(.*/s, '');
-  return { cause: checkFailure(dyno) !== null ? 'health_check' : 'crash', reason };
 }
 
 /** Ignores dynos that wait for the copy of a volume or a gradual takeover, and those that hosts avoid after crashes. */

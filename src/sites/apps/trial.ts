@@ -7,8 +7,7 @@ import {
   withEarlierCrashes,
   type CrashCount,
 } from '../../outcomes/judge/crash-count.ts';
-import { hopelessDynos } from '../../outcomes/judge/hopeless-dynos.ts';
-import { crashFailure } from '../../outcomes/judge/step-launch.ts';
+import { crashFailure, hopelessDynos } from '../../outcomes/judge/hopeless-dynos.ts';
 import { SITE_TRIAL_MS } from '../../outcomes/limits.ts';
 
 /** A dyno restarts within a second, so its crash must stay visible for several reports. */
