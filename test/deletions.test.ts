@@ -65,6 +65,7 @@ const RAW_RENAMES = {
   'fills a cache with a checksum, where a sync would delay builds and starts': [
     'agent/{deploys/builds/buildpacks/layer,dynos/runtimes/process/slug}-store.ts',
   ],
+  'sets a broken cache aside': ['agent/deploys/builds/run-build.ts'],
   'moves an index that can be rebuilt': [
     'agent/data/live-copy-engine/{holder,files/source-files,verification/former-index}.ts',
   ],

@@ -1,4 +1,4 @@
-import { mkdir, utimes } from 'node:fs/promises';
+import { mkdir, rename, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AppId, ReleaseId } from '../../../src/ids.ts';
@@ -21,7 +21,6 @@ import { matchesSum, recordSum } from '../../lib/files/folder-sum.ts';
 import type { BuilderOptions } from './builder-options.ts';
 import { makeSlugWithRecipe } from './variants/with-recipe.ts';
 import { isVariantComing } from '../../../src/outcomes/judge/is-variant-coming.ts';
-import { moveDurably } from '../../../outside/replace.ts';
 import { removeTree } from '../../lib/files/remove-tree.ts';
 import { mustKeepWeb } from '../../../src/deploys/builds/must-keep-web.ts';
 import { idleInBuild } from '../../../src/api/idle-settings.ts';
@@ -164,7 +163,7 @@ async function discardCache({ log }: BuildSite, dir: string): Promise<void> {
     await removeTree(dir);
   } catch (err) {
     log.warn({ err, path: dir }, 'cannot remove a build cache');
-    await moveDurably(dir, `${dir}-${Date.now()}`);
+    await rename(dir, `${dir}-${Date.now()}`);
   }
 }
 
