@@ -42,6 +42,7 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/data/backups/cluster/snapshot-cluster.ts': 'await this.#parts.resticWorkspace.note',
     'agent/lib/files/disk-copies.ts': 'await moveDurably',
     'agent/data/volumes/unkept/data-keeper.ts': 'await moveDurably',
+    'agent/data/volumes/volume-sizes.ts': 'await replaceFile',
     'cli/lib/heroku/preload-env.ts': 'replaceFileSync',
     'agent/data/backups/restic/restic.ts': 'workspace.note; await workspace.note',
     'agent/network/router/stops/order-files.ts': 'return replaceFile; await syncFolder',

@@ -38,6 +38,7 @@ const MIRRORS: Folder = {
 
 const VOLUMES: Folder = {
   '.ages.json': 'small',
+  '.sizes.json': 'small',
   '.arrived': {},
   '.damaged': FILES,
   '.kept': {},

@@ -74,6 +74,7 @@ export async function openMirrors(parts: AsyncDisposableStack, agent: Earlier): 
     guardEnd: (dyno) => new LeaseFiles(dir.leases).read(dyno),
     abstainsForMs: () => abstainsForMs(loop.state, now()),
     folderOf,
+    measure: (volume, copy) => folders.sizes.measured(volume, copy, agent.closing),
     lostFolders: parts.use(lostFolders),
     report: (facts) => loop.dispatch({ tag: 'mirrors', facts }),
     prepare: async (slot) => {

@@ -2,10 +2,15 @@ import type { AppId, BackupId, BlobId, PeerId, VolumeId } from '../ids.ts';
 
 export type VolumeRef = { readonly app: AppId; readonly volume: VolumeId };
 
-/** A volume's status as reported by its peer. */
-export type VolumeStatus = {
-  /** Disk usage, or null if it could not be measured in time. */
+export type VolumeSize = {
+  /** The last known disk usage, or null if there is none. */
   readonly bytes: number | null;
+  /** Its host is measuring it, so `bytes` may be far off. */
+  readonly isMeasuring?: boolean | undefined;
+};
+
+/** A volume's status as reported by its peer. */
+export type VolumeStatus = VolumeSize & {
   /** The operation in progress, such as `copying, 12 MB`, or null if there is none. */
   readonly doing: string | null;
 };

@@ -16,7 +16,7 @@ type Parts = {
 };
 
 const KEEP_MS = 60_000;
-/** Measuring reads a volume's whole tree, and clients poll the list that shows these sizes. */
+/** Clients poll the list that shows these sizes. */
 const KEEP_VOLUMES_MS = 24 * 3_600_000;
 const QUERY_MS = 3_000;
 /** No measurement begins after this time, so that the response is in time. A repeated request continues. */
@@ -57,6 +57,7 @@ export class DataSizes {
     const measure = async ({ app, volume: { id } }: OwnedVolume): Promise<void> => {
       const status = await this.#parts.volumes.status({ app: app.id, volume: id }).catch(() => null);
       if (status?.bytes != null) this.volumeBytes.set(id, status.bytes);
+      if (status?.isMeasuring === true) this.#volumes.forget(id);
     };
     await Promise.all(
       Map.groupBy(all, ({ volume }) => writerOf(volume))

@@ -14,4 +14,8 @@ export class RecentResults<T> {
     this.#results.set(key, entry);
     return entry.result;
   }
+
+  forget(key: string): void {
+    this.#results.delete(key);
+  }
 }

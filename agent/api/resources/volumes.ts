@@ -239,7 +239,7 @@ async function info(request: ApiRequest): Promise<VolumeInfoResource> {
     request.api.log.debug({ volume: volume.id, err }, 'failed to get volume status');
     return unknown;
   });
-  return { ...shown(request, volume), ...status };
+  return { ...shown(request, volume), bytes: status.bytes, doing: status.doing };
 }
 
 function shown(request: ApiRequest, volume: Volume): VolumeResource {

@@ -161,7 +161,7 @@ export class BackupRunner {
     if (exportsKeys(schedule)) mustKeepKeysSafe(parts.localPeer.view(), schedule.passphrase);
     job.report(0, null);
     if (hasTarget || schedule.isInherited === true)
-      job.sparedBytes = await mustLeaveRoom(parts, schedule, isManual);
+      job.sparedBytes = await mustLeaveRoom(parts, schedule, isManual, job.signal);
     if (repository !== null && subject.type === 'volume') {
       const { id } = mustFindVolume(mustFindApp(parts.localPeer.view(), subject.app), subject.name);
       return {
@@ -174,7 +174,12 @@ export class BackupRunner {
       const taken = await snapshots.take(this.#runOther, (order) => this.watches.answer(order, repository));
       return await makeBackup(parts, schedule, storageOf(parts, target, job.signal), job, taken);
     }
-    await mustFitArchive(parts, schedule, hasTarget ? target : { type: 'peer', peer: parts.localPeer.self });
+    await mustFitArchive(
+      parts,
+      schedule,
+      hasTarget ? target : { type: 'peer', peer: parts.localPeer.self },
+      job.signal,
+    );
     return makeBackup(parts, schedule, hasTarget ? storageOf(parts, target, job.signal) : null, job);
   }
 

@@ -7,7 +7,11 @@ import { FLOOR_MIB } from '../../../src/lib/limits/disk-need.ts';
 import { openStorage } from './open-storage.ts';
 import type { BackupParts } from './parts.ts';
 import { FULL_HINT, OFFICE_FULL_HINT } from '../../../src/data/backup-sites/quota.ts';
-import { fitsNextBackup } from '../../../src/data/protection/room.ts';
+import { fitsNextBackup, USB_HINT } from '../../../src/data/protection/room.ts';
+import { snapshotSize, usedOnVolumesDisk } from '../../../src/data/volumes/size-guesses.ts';
+import type { DiskFact } from '../../../src/facts.ts';
+import { writerOf } from '../../../src/ledger/volumes/holders.ts';
+import { measuredBytes } from '../../lib/measured-bytes.ts';
 import { enforcesReserve, reserveMiB } from '../../../src/lib/limits/disk-reserve.ts';
 import { isOfficeTarget } from '../../../src/ledger/backups/backup-sites.ts';
 import { DIRECT_CALLS } from './folder-helper/file-calls.ts';
@@ -37,6 +41,7 @@ export async function mustFitArchive(
   parts: BackupParts,
   schedule: BackupSchedule,
   target: BackupTarget,
+  signal: AbortSignal,
 ): Promise<void> {
   const { localPeer, volumes } = parts;
   const room = await roomForArchive(parts, target);
@@ -44,10 +49,12 @@ export async function mustFitArchive(
   const lastBytes = runs.find(({ file }) => file !== null)?.file?.bytes;
   if (room === null || room >= (lastBytes ?? Infinity)) return;
   let bytes = 0;
-  for (const { app, volume } of volumesOfSchedule(localPeer.view(), schedule)) {
-    const status = await volumes.status({ app: app.id, volume: volume.id }).catch(() => null);
-    bytes += status?.bytes ?? lastBytes ?? 1;
-  }
+  for (const owned of volumesOfSchedule(localPeer.view(), schedule))
+    bytes +=
+      (await measuredBytes(volumes, owned, signal)) ??
+      lastBytes ??
+      snapshotSize(localPeer.view(), owned) ??
+      1;
   const wasFull = /no space left/i.test(runs[0]?.error ?? '');
   mustFit(room, Math.min(bytes, lastBytes ?? (wasFull ? bytes : bytes / COMPRESSION_MAX)), target);
 }
@@ -60,8 +67,9 @@ export async function mustLeaveRoom(
   parts: BackupParts,
   schedule: BackupSchedule,
   isManual: boolean,
+  signal: AbortSignal,
 ): Promise<number> {
-  const { localPeer, volumes } = parts;
+  const { localPeer } = parts;
   const { target, isInherited } = schedule;
   const mayUseReserve = isManual || !enforcesReserve(localPeer.view());
   if (mayUseReserve && (isInherited !== true || target.type !== 'peer')) return 0;
@@ -69,18 +77,35 @@ export async function mustLeaveRoom(
   const host = localPeer.peers().find(({ peer }) => peer === keeper)?.facts;
   if (host?.disk === undefined) return 0;
   const mib = reserveMiB(host.disk.totalMiB);
-  const [owned] = volumesOfSchedule(localPeer.view(), schedule);
-  const status =
-    owned && (await volumes.status({ app: owned.app.id, volume: owned.volume.id }).catch(() => null));
-  if (fitsNextBackup(localPeer.view(), schedule, host.disk, status?.bytes ?? null))
+  if (await hasRoom(parts, schedule, host.disk, signal))
     return mayUseReserve ? 0 : Math.max(0, mib - (target.type === 'peer' ? FLOOR_MIB : 0)) * MIB;
   throw new PlatformError(
     'disk_full',
     `This backup would leave "${host.name}" less than ${mib} MiB of free space`,
     {
-      hint: 'Free some space, or choose another target: see `kith help backups:schedule`',
+      hint:
+        isInherited === true
+          ? USB_HINT
+          : 'Free some space, or choose another target: see `kith help backups:schedule`',
     },
   );
+}
+
+async function hasRoom(
+  { localPeer, volumes }: BackupParts,
+  schedule: BackupSchedule,
+  disk: DiskFact,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const view = localPeer.view();
+  const fits = (bytes: number | null): boolean => fitsNextBackup(view, schedule, disk, bytes);
+  const [owned] = volumesOfSchedule(view, schedule);
+  if (owned === undefined) return fits(null);
+  const source = localPeer.peers().find(({ peer }) => peer === writerOf(owned.volume))?.facts?.disk;
+  const bytesMax = source === undefined ? null : usedOnVolumesDisk(source);
+  const bytes = (await measuredBytes(volumes, owned, signal)) ?? snapshotSize(view, owned);
+  // A user who has chosen the target gets an attempt, which stops at the reserve.
+  return fits(bytes ?? (schedule.isInherited === true ? bytesMax : null));
 }
 
 /** The host whose data directory is on the target's disk. A disk that is only for backups needs no reserve. */

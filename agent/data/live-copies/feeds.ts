@@ -11,14 +11,12 @@ import {
 } from '../../../src/data/live-copies/plan-feeds.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { FeedLoop } from './feed-loop.ts';
-import { folderBytes } from '../lib/folder-size.ts';
-
-const MEASURE_MS = 120_000;
 
 export type FeedsParts = {
   readonly localPeer: LocalPeer;
   readonly engine: Pick<MirrorEngine, 'feed'>;
   readonly folderOf: (volume: VolumeId, copy: string) => string;
+  readonly measure: (volume: VolumeId, copy: string) => Promise<number>;
   readonly closing: AbortSignal;
   readonly tasks: Tasks;
   readonly log: Logger;
@@ -78,12 +76,12 @@ export class Feeds {
   }
 
   #loopOf(plan: FeedPlan): FeedLoop {
-    const { engine, folderOf, tasks, log } = this.#parts;
+    const { engine, folderOf, measure, tasks, log } = this.#parts;
     const known = this.#wanted.values().find((each) => dequal(each.plan, plan));
     if (known !== undefined) return known;
     const parts = plan.parts.map((part) => ({ ...part, folder: folderOf(part.volume, part.source) }));
     const loop = new FeedLoop(plan, log, async () => {
-      const sizes = await Promise.all(parts.map(({ folder }) => folderBytes(folder, MEASURE_MS)));
+      const sizes = await Promise.all(parts.map(({ volume, source }) => measure(volume, source)));
       return sizes.reduce((sum, bytes) => sum + bytes, 0);
     });
     const done = Promise.allSettled(this.#closing())

@@ -6,8 +6,6 @@ import { reserveOf, RoomKeeper } from '../../lib/files/keep-room.ts';
 import { namesOf } from '../../lib/files/disk.ts';
 import type { Mirror, MirrorParts } from './mirror.ts';
 
-const MEASURE_MS = 10 * 60_000;
-
 /**
  * Starts a new mirror with a copy of the volume's newest kept folder, so that its first round sends only differences.
  * Any files will do: the mirror has no instant until a round has compared them all. The kept folder is only read.
@@ -24,7 +22,7 @@ export async function seedFiles(
   try {
     const { mib, roomBytes } = await reserveOf(dir);
     // Reflinks need no room, but not every file system has them.
-    const reflink = (await folderBytes(kept, MEASURE_MS)) <= roomBytes ? 'auto' : 'always';
+    const reflink = (await folderBytes(kept, closing)) <= roomBytes ? 'auto' : 'always';
     await new RoomKeeper(dir, mib).watch((full) =>
       run('cp', ['-a', `--reflink=${reflink}`, `${kept}/.`, draft], {
         ...UNTIL_STUCK,

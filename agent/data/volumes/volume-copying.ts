@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PlatformError } from '../../../src/errors.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
-import { folderBytes } from '../lib/folder-size.ts';
 import type { BackupId, BlobId, PeerId, VolumeId } from '../../../src/ids.ts';
 import { blobsInReach } from '../../../src/hosts/blobs/reach.ts';
 import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
@@ -20,7 +19,6 @@ import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 
 /** Generous because the duration of a copy is unpredictable. */
 export const COPY_MS = 6 * 3_600_000;
-const MEASURE_MS = 3_000;
 const SEND_ATTEMPTS = 3;
 const SEND_AGAIN_MS = 2_000;
 
@@ -151,16 +149,11 @@ export class VolumeCopying {
 
   async status(ref: VolumeRef): Promise<VolumeStatus> {
     const { volume } = this.#work.must(ref);
-    const path = this.#parts.folders.path(volume.id, volume.place.copy);
+    const { folders, closing } = this.#parts;
     const doing = this.#work.doing(volume.id);
     // Measuring would only slow the copying down.
-    if (doing !== null) return { bytes: null, doing };
-    try {
-      return { bytes: await folderBytes(path, MEASURE_MS), doing };
-    } catch {
-      // `du` can time out on a large tree or fail on a changing one. Report the size as unknown.
-      return { bytes: null, doing };
-    }
+    if (doing !== null) return { bytes: await folders.sizes.last(volume.id), doing };
+    return { ...(await folders.sizes.soon(volume.id, volume.place.copy, closing)), doing };
   }
 
   hasFiles(ref: VolumeRef): boolean {

@@ -11,12 +11,12 @@ import { finishSwaps } from './swap-entries.ts';
 import { deleteCopy, DELETING } from '../../lib/files/disk-copies.ts';
 import { isPresent } from '../../lib/files/is-present.ts';
 import { clearLeftovers } from '../../lib/files/set-aside.ts';
+import { VolumeSizes } from './volume-sizes.ts';
 
 /** Discarded copies can be recovered for this long. */
 const TRASH_KEPT_MS = 7 * 24 * 3_600_000;
 /** How long to keep a received copy whose sender never completed the move. */
 const ARRIVED_KEPT_MS = 24 * 3_600_000;
-const MEASURE_MS = 60_000;
 const FOLLOWER = '.follower';
 const NAME = /^([0-9a-f-]{36})\.([0-9a-f]{16})$/;
 const TRASHED_NAME = /^\d+-([0-9a-f-]{36})\.(?:([0-9a-f]{16})$)?/;
@@ -27,6 +27,7 @@ const TRASHED_NAME = /^\d+-([0-9a-f-]{36})\.(?:([0-9a-f]{16})$)?/;
  * steps is a durable rename. Obsolete copies move to `.trash`.
  */
 export class VolumeFolders {
+  readonly sizes: VolumeSizes;
   readonly #dir: string;
   readonly #held = new Map<string, HeldCopy>();
   #trashed: readonly (TrashedCopy & { readonly path: string })[] = [];
@@ -35,6 +36,7 @@ export class VolumeFolders {
   private constructor(dir: string) {
     this.#dir = dir;
     this.#ages = new FolderAges(join(dir, '.ages.json'));
+    this.sizes = new VolumeSizes(dir, (volume, copy) => this.path(volume, copy));
   }
 
   /** Call before any dyno starts, because it completes interrupted restores of single paths. */
@@ -149,7 +151,7 @@ export class VolumeFolders {
     const latest = names.find((name) => name.includes(nameOf(volume, copy)));
     if (latest === undefined || names.length === 1) return;
     const all = [latest, ...names.filter((name) => name !== latest)];
-    const sizes = await Promise.all(all.map((name) => folderBytes(join(trash, name), MEASURE_MS)));
+    const sizes = await Promise.all(all.map((name) => folderBytes(join(trash, name))));
     const largest = all[sizes.indexOf(Math.max(...sizes))];
     for (const name of all.slice(1)) if (name !== largest) await deleteCopy(join(trash, name));
   }

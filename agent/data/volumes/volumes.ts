@@ -80,7 +80,11 @@ const requestShape = z.discriminatedUnion('do', [
 type Request = z.infer<typeof requestShape>;
 const backupShape = z.object({ archive, bytes: z.number().int().min(0), onlineMs: z.number().optional() });
 const storedShape = z.object({ backup: z.string().transform((backup) => backup as BackupId) });
-const statusShape = z.object({ bytes: z.number().nullable(), doing: z.string().nullable() });
+const statusShape = z.object({
+  bytes: z.number().nullable(),
+  isMeasuring: z.boolean().optional(),
+  doing: z.string().nullable(),
+});
 
 const volumeService: PeerService<Request> = {
   name: 'volume',

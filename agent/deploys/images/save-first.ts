@@ -124,9 +124,11 @@ async function whyNoPoint(
     return `${user} may not deploy every service of the project`;
   let total = 0;
   for (const app of apps)
-    for (const { id, name } of volumesToSave(view, app, caches)) {
-      const status = await volumes.status({ app: app.id, volume: id }).catch(() => null);
-      if (status?.bytes == null) return `the size of the volume "${name}" is unknown`;
+    for (const volume of volumesToSave(view, app, caches)) {
+      const status = await volumes.status({ app: app.id, volume: volume.id }).catch(() => null);
+      // A volume that takes long to measure would also keep its app stopped for long.
+      if (status?.bytes == null || status.isMeasuring === true)
+        return `the size of the volume "${volume.name}" is unknown`;
       total += status.bytes;
     }
   return total > POINT_GIB_MAX * 1024 ** 3 ? `the volumes hold more than ${POINT_GIB_MAX} GiB` : null;

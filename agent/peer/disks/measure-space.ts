@@ -1,12 +1,11 @@
 import { stat, statfs } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import { RunError, streamOutput } from '../../../outside/run.ts';
 import type { DiskUse } from '../../../src/facts.ts';
 import type { Runtime } from '../../../src/interfaces/runtime.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { andMore } from '../../../src/lib/text/list-some.ts';
 import { spaceTakers, type Taker } from './space-takers.ts';
-import { asBulk } from '../../lib/processes/as-bulk.ts';
+import { countBytes } from '../../lib/files/count-bytes.ts';
 
 type Use = Omit<DiskUse, 'disk'>;
 type Host = { readonly dir: string; readonly view: View; readonly runtime: Pick<Runtime, 'storage'> };
@@ -89,7 +88,7 @@ async function partsOn(
     parts.push({
       kind: group[0]?.kind ?? 'files',
       name,
-      count: (withinMs) => countBytes(args, withinMs, signal),
+      count: (withinMs) => countBytes(['-xH', ...args], { withinMs, signal }),
     });
   }
   const storage = await runtime.storage?.().catch(() => null);
@@ -100,19 +99,4 @@ async function partsOn(
       count: (withinMs) => storage.count(AbortSignal.any([signal, AbortSignal.timeout(withinMs)])),
     });
   return parts;
-}
-
-async function countBytes(args: readonly string[], withinMs: number, signal: AbortSignal): Promise<number> {
-  const options = { ...asBulk(), withinMs, signal, env: { PATH: process.env['PATH'], LC_ALL: 'C' } };
-  let output = '';
-  try {
-    for await (const chunk of streamOutput('du', ['-skxcH', ...args], options)) output += chunk.toString();
-  } catch (error) {
-    // A file that vanishes meanwhile makes du fail, but its sum is right.
-    if (!(error instanceof RunError) || error.status !== 1 || error.stderr.includes('Permission denied'))
-      throw error;
-  }
-  const kib = /(\d+)\ttotal\n$/.exec(output)?.[1];
-  if (kib === undefined) throw new Error('du printed no total');
-  return Number(kib) * 1024;
 }

@@ -11,7 +11,13 @@ import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { bestFirst } from '../../hosts/nearness/best-first.ts';
 import { areNear, placesOf } from '../../hosts/nearness/places.ts';
 import { fitsNextBackup, type Room } from './room.ts';
-import { liveHost, type Sight } from './sight.ts';
+import { liveHost, type Sight, subjectOfVolume } from './sight.ts';
+import type { PeerFacts } from '../../facts.ts';
+import { failedCheck } from '../../ledger/backups/failed-backups.ts';
+import { schedulesOf } from '../../ledger/protection/opt-outs.ts';
+import { homeOf } from '../../ledger/volumes/home-of.ts';
+import { isInClusterBackup } from '../backups/cluster-cover.ts';
+import { snapshotSize } from '../volumes/size-guesses.ts';
 
 /**
  * The hosts for a volume's backups. There is a second while the first is drained, because a drain may end with a removal.
@@ -43,12 +49,13 @@ function backupHost(
   except: PeerId | null,
 ): PeerId | null {
   const { view, peers } = sight;
-  const writer = writerOf(owned.volume);
+  const [writer, home] = [writerOf(owned.volume), homeOf(view, owned.volume)];
   const current = active.find(
     ({ target }) => target.type === 'peer' && view.members.get(target.peer)?.state === 'member',
   );
   const known = current === undefined ? null : hostOfTarget(current.target);
-  if (current !== undefined && known !== null && known !== writer) {
+  // A volume that is away, as during a reboot, comes back. Its backups must not follow it there and back.
+  if (current !== undefined && known !== null && known !== home) {
     const host = liveHost(sight, known);
     const hasFailed = backupRunsOf(view, current.id)[0]?.error != null;
     if (
@@ -64,14 +71,52 @@ function backupHost(
       ({ peer, draining }) =>
         peer !== known && peer !== except && (peer === writer || !draining) && areNear(places, writer, peer),
     )
-    .filter((host) => room.fits(host, [owned], 'backup'));
+    .filter(
+      (host) => room.fits(host, [owned], 'backup') || (known === null && canResume(sight, owned, host)),
+    );
   const [best] = bestFirst(hosts, [
+    ({ peer }) => peer !== home,
     ({ peer }) => peer !== writer,
     ({ peer }) => !holdersOf(owned.volume).some((each) => each.peer === peer),
     ({ disk }) => disk?.freeMiB ?? 0,
   ]);
   if (best !== undefined) room.promise(best, [owned]);
-  return best ?? known;
+  const givesUp =
+    current !== undefined && isLeftToCluster(view, current, owned) && isOutgrown(sight, current, owned);
+  return best ?? (givesUp ? null : known);
+}
+
+/** Whether backups of the cluster can stand in for the schedule. They cannot restore one database of a server. */
+export function isLeftToCluster(
+  view: View,
+  { subject }: Pick<BackupSchedule, 'subject'>,
+  owned: OwnedVolume,
+): boolean {
+  return subject.type === 'volume' && isInClusterBackup(view, owned);
+}
+
+/** Only a failure raises the question, because a running backup takes room, and measuring may wake a disk. */
+export function isOutgrown(sight: Sight, schedule: BackupSchedule, owned: OwnedVolume): boolean {
+  const { view } = sight;
+  const { id, target, firstAt = 0 } = schedule;
+  const [last] = backupRunsOf(view, id);
+  const disk = target.type === 'peer' ? liveHost(sight, target.peer)?.disk : undefined;
+  if (disk === undefined || last?.error == null || last.at < firstAt) return false;
+  return !fitsNextBackup(view, schedule, disk, sight.bytesOf(owned) ?? snapshotSize(view, owned));
+}
+
+/** A host that still has the volume's repository needs room only for the growth. That counts if nothing else has the volume. */
+function canResume(sight: Sight, owned: OwnedVolume, { peer, disk }: PeerFacts): boolean {
+  const { view } = sight;
+  const former = schedulesOf(view, subjectOfVolume(owned)).find(
+    ({ isInherited, isEnded, target }) =>
+      isInherited === true && isEnded && target.type === 'peer' && target.peer === peer,
+  );
+  if (former === undefined || disk === undefined || disk.trouble !== undefined) return false;
+  const hasSnapshot = backupRunsOf(view, former.id).some(({ file }) => file?.restic !== undefined);
+  if (!hasSnapshot || failedCheck(view, former) !== null || isInClusterBackup(view, owned)) return false;
+  const bytes = sight.bytesOf(owned);
+  return bytes !== null && fitsNextBackup(view, former, disk, bytes);
 }
 
 /**

@@ -1,17 +1,20 @@
 import { hash } from 'node:crypto';
 import { needsRun } from '../../ledger/restore-points/points.ts';
 import { repositoryName, scheduleId } from '../../ledger/backups/schedule-names.ts';
-import type { BackupSchedule } from '../../ledger/backups/backup-types.ts';
+import type { BackupRun, BackupSchedule } from '../../ledger/backups/backup-types.ts';
 import { backupRunsOf } from '../../ledger/backups/backup-duties.ts';
-import { backupTargetText, hostOfTarget } from '../../ledger/backups/describe-backup.ts';
+import { backupTargetText, hostOfTarget, isSamePlace } from '../../ledger/backups/describe-backup.ts';
 import { failedCheck } from '../../ledger/backups/failed-backups.ts';
 import { backupChoice, schedulesOf } from '../../ledger/protection/opt-outs.ts';
 import { policyOf } from '../../ledger/protection/policy.ts';
 import type { View } from '../../ledger/view.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
-import { backupHosts, outsideModel } from './backup-targets.ts';
-import type { Room } from './room.ts';
+import { backupHosts, isLeftToCluster, isOutgrown, outsideModel } from './backup-targets.ts';
+import { type Room, USB_HINT } from './room.ts';
+import type { PeerId } from '../../ids.ts';
+import { homeOf } from '../../ledger/volumes/home-of.ts';
+import { coveringSchedules, runsWith } from '../backups/cluster-cover.ts';
 import { type DataSubject, dynosOn, type Finding, isNew, isOfServer, liveHost, type Sight } from './sight.ts';
 import { standingOf } from '../../ledger/backups/proofs.ts';
 
@@ -34,6 +37,7 @@ export function* planBackups(
     ({ isInherited, isEnded }) => isInherited === true && !isEnded,
   );
   const places: Place[] = [];
+  let isLeft = false;
   if (hasBackups && choice !== 'policy')
     yield {
       tag: 'opt-out',
@@ -51,8 +55,26 @@ export function* planBackups(
       return;
     }
     const hosts = backupHosts(sight, room, owned, active);
-    if (hosts.length === 0)
-      yield { tag: 'gap', subject, text: `has no backups on a host, because ${room.whyNone([owned])}` };
+    const isSettled = (peer: PeerId): boolean =>
+      active.some(({ target }) => isSamePlace(target, { type: 'peer', peer }));
+    if (sight.isMeasuring?.(owned) === true && !(hosts.length > 0 && hosts.every(isSettled))) {
+      yield { tag: 'wait', subject, text: 'gets a host for its backups once it has been measured' };
+      return;
+    }
+    isLeft = hosts.length === 0 && isLeftToCluster(view, { subject }, owned);
+    const isStuck = (each: BackupSchedule): boolean =>
+      hosts.length === 1 && hostOfTarget(each.target) === hosts[0] && isOutgrown(sight, each, owned);
+    if (isLeft)
+      yield {
+        tag: 'gap',
+        subject,
+        text: `is only in the cluster's backups, because ${room.whyNone([owned])}`,
+      };
+    else if (hosts.length === 0 || active.some(isStuck)) {
+      const lack = hosts.length === 0 ? 'has no backups' : 'gets no new backups';
+      const hint = coveringSchedules(view, owned).length === 0 ? `. ${USB_HINT}` : '';
+      yield { tag: 'gap', subject, text: `${lack} on a host, because ${room.whyNone([owned])}${hint}` };
+    }
     for (const peer of hosts) places.push({ target: { type: 'peer', peer }, passphrase: null });
     const model = usesOutside ? outsideModel(view, active) : undefined;
     if (model !== undefined) places.push(model);
@@ -65,7 +87,7 @@ export function* planBackups(
   for (const schedule of active)
     if (!wanted.some(({ id }) => id === schedule.id))
       yield change(view, subject, { ...schedule, isEnded: true });
-  yield* replacedBackups(sight, subject, owned);
+  yield* replacedBackups(sight, subject, owned, isLeft ? coveringSchedules(view, owned) : []);
 }
 
 /** Differs from the id of a user's schedule to the same target, which therefore starts afresh as it would without a policy. */
@@ -123,8 +145,16 @@ function settingsOf({ id, cron, zone, keep, passphrase, repository, target }: Ba
   return JSON.stringify([id, cron, zone, keep, passphrase?.join(), repository, key]);
 }
 
-/** What the policy left on a former host goes once a running schedule has enough newer backups that are no less safe. */
-function* replacedBackups(sight: Sight, subject: DataSubject, owned: OwnedVolume): Generator<Finding> {
+/**
+ * What the policy left on a former host goes once a running schedule has enough newer backups that are no less safe.
+ * @param standIns the cluster's schedules, if the policy has left the volume to them
+ */
+function* replacedBackups(
+  sight: Sight,
+  subject: DataSubject,
+  owned: OwnedVolume,
+  standIns: readonly BackupSchedule[],
+): Generator<Finding> {
   const { view } = sight;
   const all = schedulesOf(view, subject);
   const successors = all.filter(
@@ -132,17 +162,21 @@ function* replacedBackups(sight: Sight, subject: DataSubject, owned: OwnedVolume
       !each.isEnded && failedCheck(view, each) === null && standingOf(view, each.id, subject)?.failed == null,
   );
   const isBesideData = ({ target }: BackupSchedule): boolean =>
-    hostOfTarget(target) === writerOf(owned.volume);
+    hostOfTarget(target) === homeOf(view, owned.volume);
+  const runsOf = (each: BackupSchedule): readonly BackupRun[] =>
+    standIns.includes(each)
+      ? runsWith(view, each, owned).filter(({ medium }) => medium !== 'memory')
+      : backupRunsOf(view, each.id);
   for (const schedule of all) {
     const { id, target, keep, isEnded, isInherited } = schedule;
     if (!isEnded || isInherited !== true || id !== inheritedId(schedule)) continue;
     if (target.type !== 'peer' || liveHost(sight, target.peer) === null) continue;
     for (const run of backupRunsOf(view, id)) {
-      const isReplaced = successors
+      const isReplaced = [...successors, ...standIns]
         .filter((each) => isBesideData(schedule) || !isBesideData(each))
         .some(
           (each) =>
-            backupRunsOf(view, each.id).filter(
+            runsOf(each).filter(
               ({ at, error, point }) => error === null && point === undefined && at > run.at,
             ).length >= keep,
         );

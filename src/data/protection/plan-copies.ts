@@ -122,7 +122,11 @@ function* planCopy(
   }
   if (holder === null && !hasCopy(owned)) {
     if (hostCount(view) > 1)
-      yield { tag: 'gap', subject, text: `has no live copy, because ${room.whyNone([owned])}` };
+      yield {
+        tag: sight.isMeasuring?.(owned) === true ? 'wait' : 'gap',
+        subject,
+        text: `has no live copy, because ${room.whyNone([owned])}`,
+      };
     return;
   }
   // The policy promises a smaller cluster no failover.

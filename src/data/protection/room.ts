@@ -1,4 +1,3 @@
-import { dequal } from 'dequal';
 import { allVolumes, volumesOfSchedule } from '../backups/obstacles.ts';
 import type { DiskFact, PeerFacts } from '../../facts.ts';
 import type { PeerId } from '../../ids.ts';
@@ -7,12 +6,16 @@ import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { backupRoomMiB, copyRoomMiB, GROWTH } from '../../lib/limits/disk-reserve.ts';
 import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
-import { liveHost, subjectOfVolume, type Sight } from './sight.ts';
-import { type StoredBackup, storedBackups } from '../../ledger/backups/stored-backups.ts';
+import { liveHost, type Sight } from './sight.ts';
+import { snapshotSize, usedOnVolumesDisk } from '../volumes/size-guesses.ts';
 import type { View } from '../../ledger/view.ts';
 import type { BackupSchedule } from '../../ledger/backups/backup-types.ts';
 
-type RoomSight = Pick<Sight, 'view' | 'peers' | 'bytesOf'>;
+type RoomSight = Pick<Sight, 'view' | 'peers' | 'bytesOf' | 'isMeasuring'>;
+
+/** The way out for data whose backups fit on no host. */
+export const USB_HINT =
+  'Mount a USB disk or a share, and run `kith backups:schedule cluster --to /mnt/usb/kith`';
 
 /** The hosts' free space, less what unfinished first copies and backups will take. */
 export class Room {
@@ -45,6 +48,7 @@ export class Room {
 
   /** Completes "… because". */
   whyNone(volumes: readonly OwnedVolume[]): string {
+    if (volumes.some((each) => this.#sight.isMeasuring?.(each) === true)) return 'it is still being measured';
     return volumes.some((each) => this.#bytesOf(each) === null)
       ? "it could not be measured, and no running host near it has room for all that its host's disk holds"
       : 'no running host near it has room';
@@ -56,22 +60,21 @@ export class Room {
     const hosts = new Set(
       volumes.flatMap((each) => (this.#bytesOf(each) === null ? writerOf(each.volume) : [])),
     );
-    return [...hosts]
-      .flatMap((peer) => liveHost(this.#sight, peer)?.disk ?? [])
-      .reduce((sum, { totalMiB, freeMiB }) => sum + totalMiB - freeMiB, (GROWTH * bytes) / 1024 ** 2);
+    const disks = [...hosts].flatMap((peer) => liveHost(this.#sight, peer)?.disk ?? []);
+    return disks.reduce((sum, disk) => sum + usedOnVolumesDisk(disk), GROWTH * bytes) / 1024 ** 2;
   }
 
   #bytesOf(owned: OwnedVolume): number | null {
-    const { view, bytesOf } = this.#sight;
-    const isOwn = ({ schedule, file }: StoredBackup): boolean =>
-      file.restic !== undefined && dequal(schedule.subject, subjectOfVolume(owned));
-    return bytesOf(owned) ?? storedBackups(view).find(isOwn)?.file.bytes ?? null;
+    const { view, bytesOf, isMeasuring } = this.#sight;
+    // A volume is measured again because it may have grown a lot since its snapshot.
+    return bytesOf(owned) ?? (isMeasuring?.(owned) === true ? null : snapshotSize(view, owned));
   }
 }
 
 /**
  * Whether a schedule's next backup leaves the disk its reserve. The data may have grown since its host was chosen.
- * @param bytes the present size of the volume, if known
+ * @param bytes the present size of the volume. Without it, the size of the schedule's last backup counts. A first
+ *   backup of unknown size, such as a dump, passes, and its writer must keep out of the reserve
  */
 export function fitsNextBackup(
   view: View,

@@ -28,8 +28,10 @@ export type Sight = {
   readonly adopts?: boolean;
   /** Hosts that have only just begun to drain. An agent that stops reports the same. */
   readonly newDrains?: readonly PeerId[];
-  /** Null if the volume could not be measured. Called only if a decision depends on it. */
+  /** Null if the size is unknown. Called only if a decision depends on it. */
   readonly bytesOf: (owned: OwnedVolume) => number | null;
+  /** Whether `bytesOf` has returned null only because the volume's host is still measuring. */
+  readonly isMeasuring?: (owned: OwnedVolume) => boolean;
   readonly isSamePassphrase: (a: Sealed, b: Sealed) => boolean;
 };
 

@@ -125,13 +125,17 @@ test("a user's schedule takes the reserve only when it is run by hand, or in an 
     volumes: { status: () => Promise.resolve({ bytes: GIB }) },
   } as unknown as BackupParts;
   report(2, 3_000);
-  await expect(mustLeaveRoom(parts, schedule, false)).rejects.toThrow('less than 2000 MiB');
-  expect(await mustLeaveRoom(parts, schedule, true)).toBe(0);
+  await expect(mustLeaveRoom(parts, schedule, false, new AbortController().signal)).rejects.toThrow(
+    'less than 2000 MiB',
+  );
+  expect(await mustLeaveRoom(parts, schedule, true, new AbortController().signal)).toBe(0);
   report(2, 4_000);
-  expect(await mustLeaveRoom(parts, schedule, false)).toBe((2_000 - 512) * 1024 ** 2);
+  expect(await mustLeaveRoom(parts, schedule, false, new AbortController().signal)).toBe(
+    (2_000 - 512) * 1024 ** 2,
+  );
   report(2, 1_000);
   setSafeguard(scene, false);
-  expect(await mustLeaveRoom(parts, schedule, false)).toBe(0);
+  expect(await mustLeaveRoom(parts, schedule, false, new AbortController().signal)).toBe(0);
 });
 
 test('a copy takes the reserve only on a host that a user named, or in an older cluster', () => {

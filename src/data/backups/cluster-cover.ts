@@ -1,0 +1,32 @@
+/* What the backups of the cluster hold of one volume. */
+import { activeBackupSchedules, backupRunsOf } from '../../ledger/backups/backup-duties.ts';
+import type { BackupRun, BackupSchedule } from '../../ledger/backups/backup-types.ts';
+import { failedCheck } from '../../ledger/backups/failed-backups.ts';
+import { standingOf } from '../../ledger/backups/proofs.ts';
+import type { View } from '../../ledger/view.ts';
+import { type AppVolume, isAmong } from './obstacles.ts';
+
+/** The cluster's schedules that include the volume, without those that are known to be damaged. */
+export function coveringSchedules(view: View, owned: AppVolume): readonly BackupSchedule[] {
+  const subject = { type: 'volume', app: owned.app.id, name: owned.volume.name } as const;
+  return activeBackupSchedules(view).filter(
+    (each) =>
+      each.subject.type === 'cluster' &&
+      !isAmong(owned, each.without) &&
+      failedCheck(view, each) === null &&
+      standingOf(view, each.id, subject)?.failed == null,
+  );
+}
+
+/** The backups of such a schedule that reached its target and surely have the volume, newest first. */
+export function runsWith(view: View, { id }: BackupSchedule, { volume }: AppVolume): readonly BackupRun[] {
+  return backupRunsOf(view, id).filter(({ file, at, error }) => {
+    if (file?.name == null || file.without?.includes(volume.id) === true) return false;
+    const hasSnapshot = file.snapshots?.list.some((each) => each.volume === volume.id) === true;
+    return hasSnapshot || (error === null && at >= volume.createdAt);
+  });
+}
+
+export function isInClusterBackup(view: View, owned: AppVolume): boolean {
+  return coveringSchedules(view, owned).some((each) => runsWith(view, each, owned).length > 0);
+}
