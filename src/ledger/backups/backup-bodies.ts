@@ -17,6 +17,7 @@ import { type BackupBody, MEDIA } from './backup-types.ts';
 import { PROOF_DATABASES_MAX, PROOF_ENGINES, PROOF_OUTCOMES, PROOF_TEXT_MAX } from './proof-types.ts';
 
 export const BACKUP_ERROR_LENGTH_MAX = 1_000;
+export const UNSETTLED_MAX = { paths: 10, length: 200 } as const;
 
 const id = matching<string>(/^[0-9a-f]{8}$/);
 const passphrase = bytes.nullable();
@@ -40,6 +41,9 @@ const restic = z.object({
   folder: matching<string>(/^(?!\.\.?$)[^/]{1,255}$/),
   sentBytes: count,
   treeAt: count.optional(),
+  unsettled: z
+    .object({ count, paths: z.array(text(UNSETTLED_MAX.length)).max(UNSETTLED_MAX.paths).readonly() })
+    .optional(),
 });
 export const snapshotShape = z.object({
   id: blob,

@@ -59,7 +59,12 @@ export type BackupFile = {
   readonly isVersioned?: boolean | undefined;
   /** Set for a snapshot, which has the volume's files in `/FOLDER`, as they were at `treeAt`. */
   readonly restic?:
-    | { readonly folder: string; readonly sentBytes: number; readonly treeAt?: number | undefined }
+    | {
+        readonly folder: string;
+        readonly sentBytes: number;
+        readonly treeAt?: number | undefined;
+        readonly unsettled?: UnsettledFiles | undefined;
+      }
     | undefined;
   /** Set for an archive of the cluster whose data is in a restic repository. `bytes` includes that data. */
   readonly snapshots?: Snapshots | undefined;
@@ -69,6 +74,9 @@ export type BackupFile = {
   readonly isFound?: boolean | undefined;
   readonly passphrase: Sealed | null;
 };
+
+/** Files that changed while a backup read them. In a host folder, those that it could not read. `paths` has the first few. */
+export type UnsettledFiles = { readonly count: number; readonly paths: readonly string[] };
 
 /** One part of a backup of the cluster. */
 export type Snapshot = {

@@ -31,7 +31,7 @@ import { unpackArchive } from '../../lib/volume-tar.ts';
 import { askBackupPeer } from '../backup-service.ts';
 import { type TakenSnapshots, fetchBlob, neededBlobs, refuseLedger } from '../cluster-archive.ts';
 import { type BackupParts, RESTIC_MS, isPeerAlive, serversIn } from '../parts.ts';
-import { makeSnapshot } from '../restic/make-snapshot.ts';
+import { makeSnapshot, type SnapshotSource } from '../restic/make-snapshot.ts';
 import type { Repository } from '../restic/repository-files.ts';
 import { resticReader } from '../restic/restic-hosts.ts';
 import { pendingNotes } from '../restic/upkeep.ts';
@@ -231,7 +231,7 @@ export class ClusterSnapshots implements AsyncDisposable {
 export async function snapshotHere(
   parts: BackupParts,
   repository: Repository,
-  source: VolumeRef | string,
+  source: SnapshotSource,
   parent: Snapshot | null,
   job: BackupJob,
 ): Promise<Snapshot> {
@@ -242,7 +242,7 @@ export async function snapshotHere(
   await parts.resticWorkspace.dropNote(repository.name, `snapshots/${id}`);
   return {
     id,
-    volume: typeof source === 'string' ? null : source.volume,
+    volume: typeof source === 'string' || 'live' in source ? null : source.volume,
     peer: parts.localPeer.self,
     at,
     bytes,

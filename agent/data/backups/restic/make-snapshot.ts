@@ -1,12 +1,13 @@
-import { basename, dirname } from 'node:path';
+import { basename, dirname, relative, resolve } from 'node:path';
 import { z } from 'zod';
 import { INSTANT_TAG } from '../../../../src/data/backups/backup-names.ts';
 import { snapshotsIn } from '../../../../src/data/backups/restic-rules.ts';
+import { withUnsettled } from '../../../../src/data/backups/unsettled-files.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { BlobId } from '../../../../src/ids.ts';
 import type { StillTree } from '../../../../src/interfaces/still-trees.ts';
 import type { VolumeRef } from '../../../../src/interfaces/volumes.ts';
-import type { BackupFile, BackupRun } from '../../../../src/ledger/backups/backup-types.ts';
+import type { BackupFile, BackupRun, UnsettledFiles } from '../../../../src/ledger/backups/backup-types.ts';
 import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
 import type { BackupParts } from '../parts.ts';
 import type { BackupJob } from '../running-backups.ts';
@@ -29,7 +30,15 @@ const report = z.object({
   total_bytes_processed: z.number().optional(),
 });
 
-type Snapshot = { readonly id: BlobId; readonly bytes: number; readonly tree: StillTree };
+/** A volume, a folder that nothing changes, or a folder that others may change and that is read as it comes. */
+export type SnapshotSource = VolumeRef | string | { readonly live: string };
+
+type Snapshot = {
+  readonly id: BlobId;
+  readonly bytes: number;
+  readonly tree: StillTree;
+  readonly unsettled?: UnsettledFiles | undefined;
+};
 
 /**
  * Backs up one instant of a volume whose files are on this host, or a folder that nothing changes.
@@ -38,7 +47,7 @@ type Snapshot = { readonly id: BlobId; readonly bytes: number; readonly tree: St
 export function makeSnapshot(
   parts: BackupParts,
   repository: Repository,
-  ref: VolumeRef | string,
+  ref: SnapshotSource,
   job: BackupJob,
   last: Pick<BackupRun, 'peer' | 'file'> | null = snapshotsIn(parts.localPeer.view(), repository.name)[0] ??
     null,
@@ -64,15 +73,24 @@ export function makeSnapshot(
         mustFit((await files.probe()).roomBytes, bytes + SPARE_BYTES + (job.sparedBytes ?? 0), target);
     };
     const flags = [`--host=${parts.name}`, parent === null ? '--force' : `--parent=${parent.sha256}`];
-    const { id, bytes, tree } = await whenUnlocked(files, job.signal, () =>
+    const { id, bytes, tree, unsettled } = await whenUnlocked(files, job.signal, () =>
       typeof ref === 'string'
         ? backUp(restic, { folder: ref, at: Date.now(), signal: job.signal }, flags, job, beforeWrite)
-        : stillTrees.read(ref, {
-            since: parent?.restic?.treeAt ?? null,
-            work: (still) => backUp(restic, still, flags, job, beforeWrite),
-            discard: () => removeUnrecorded(parts, name, files),
-            signal: job.signal,
-          }),
+        : 'live' in ref
+          ? backUp(
+              restic,
+              { folder: ref.live, at: Date.now(), signal: job.signal },
+              flags,
+              job,
+              beforeWrite,
+              true,
+            )
+          : stillTrees.read(ref, {
+              since: parent?.restic?.treeAt ?? null,
+              work: (still) => backUp(restic, still, flags, job, beforeWrite),
+              discard: () => removeUnrecorded(parts, name, files),
+              signal: job.signal,
+            }),
     );
     return {
       name,
@@ -80,7 +98,12 @@ export function makeSnapshot(
       bytes,
       passphrase,
       ...(isVersioned && { isVersioned }),
-      restic: { folder: basename(tree.folder), sentBytes, treeAt: Math.floor(tree.at) },
+      restic: {
+        folder: basename(tree.folder),
+        sentBytes,
+        treeAt: Math.floor(tree.at),
+        ...(unsettled && { unsettled }),
+      },
     };
   });
 }
@@ -107,13 +130,21 @@ async function backUp(
   flags: readonly string[],
   job: BackupJob,
   beforeWrite: (file: string, bytes: number) => Promise<void>,
+  isLive: boolean = false,
 ): Promise<Snapshot> {
-  const seen: { id?: BlobId; bytes?: number; progress?: number } = {};
+  const seen: { id?: BlobId; bytes?: number; progress?: number; unsettled?: UnsettledFiles } = {};
+  const onUnread = (path: string): void => {
+    seen.unsettled = withUnsettled(
+      seen.unsettled,
+      relative(tree.folder, resolve(dirname(tree.folder), path)),
+    );
+  };
   const comparison = tree.ignoresCtime === true ? ['--ignore-ctime'] : [];
   const tag = `--tag=${INSTANT_TAG}${Math.floor(tree.at)}`;
   await restic.run(['backup', '--json', tag, ...flags, ...comparison, `./${basename(tree.folder)}`], {
     cwd: dirname(tree.folder),
     signal: tree.signal,
+    ...(isLive && { onUnread }),
     beforeWrite(file, bytes) {
       // Old versions print only the start of the id.
       if (file.startsWith('snapshots/')) seen.id = basename(file) as BlobId;
@@ -130,5 +161,5 @@ async function backUp(
     },
   });
   if (seen.id === undefined) throw new PlatformError('unavailable', 'restic ended without a snapshot');
-  return { id: seen.id, bytes: seen.bytes ?? 0, tree };
+  return { id: seen.id, bytes: seen.bytes ?? 0, tree, unsettled: seen.unsettled };
 }

@@ -14,7 +14,7 @@ import { type BackupParts, isReadOnly, mustBeWritable, openPassphrase } from '..
 import { openFiles } from './open-files.ts';
 import { type Repository, type RepositoryFiles, STALE_LOCK_MS } from './repository-files.ts';
 import { type ServedFiles, startRestServer } from './rest-server.ts';
-import { RepositoryLocked, runRestic } from './run-restic.ts';
+import { RepositoryLocked, type ResticCall, runRestic } from './run-restic.ts';
 import { unlessFull } from '../../../lib/files/no-space.ts';
 
 /** restic needs a password, but backups in a host's data directory are not sealed. The manual names this one. */
@@ -45,6 +45,7 @@ export type RunOptions = {
   readonly signal?: AbortSignal;
   /** Returns whether the line shows progress. */
   readonly onLine?: (line: string) => boolean;
+  readonly onUnread?: ResticCall['onUnread'];
   /** May reject with `disk_full` to end the command. */
   readonly beforeWrite?: (file: string, bytes: number) => Promise<void>;
   readonly afterRead?: (bytes: number) => void;
@@ -139,7 +140,8 @@ export class Restic {
     if (isReadOnly(this.#parts, this.#repository.target)) flags.push('--no-lock');
     if (this.version >= VERSION_WITH_REQUEST_TIMEOUT) flags.push('--stuck-request-timeout=1h');
     try {
-      await runRestic([...args, ...flags], { env: this.#env(server.url), cwd: options.cwd, onLine, signal });
+      const { cwd, onUnread } = options;
+      await runRestic([...args, ...flags], { env: this.#env(server.url), cwd, onLine, onUnread, signal });
     } catch (error) {
       throw signal.aborted ? error : (outage.error ?? error);
     } finally {

@@ -11,6 +11,8 @@ export type ResticCall = {
   readonly env: Readonly<Record<string, string>>;
   readonly cwd?: string | undefined;
   readonly onLine?: ((line: string) => void) | undefined;
+  /** Lets `backup --json` succeed without the files that it cannot read, and gets their paths. */
+  readonly onUnread?: ((path: string) => void) | undefined;
   readonly signal: AbortSignal;
 };
 
@@ -34,12 +36,16 @@ const LEAD = /^(ignoring error for (\/[^/:]*\/)?|Ignoring "\w+". )/;
 /** Go's stack traces, and the attempts before the last one. */
 const NOISE = /^(\t|Load\(<|github\.com\/|main\.|runtime\.)|returned error, retrying/;
 
+/** The status of a backup that has made a snapshot without some files. */
+const INCOMPLETE = 3;
+
 const jsonError = z.object({ message: z.string() });
+const unreadFile = z.object({ during: z.literal('archival'), item: z.string() });
 
 /** Rejects unless restic did all of its work. A backup that could not read a file fails too. */
 export async function runRestic(
   args: readonly string[],
-  { env, cwd, onLine, signal: cancelled }: ResticCall,
+  { env, cwd, onLine, onUnread, signal: cancelled }: ResticCall,
 ): Promise<void> {
   const [command = ''] = args;
   // A restore may have run for days, and no schedule repeats it.
@@ -54,9 +60,13 @@ export async function runRestic(
     isGroup: true,
     signal,
     onStderr(text): void {
-      if (!isReading || seen.skipped !== '') return;
       const lines = seen.partLine + text;
       seen.partLine = lines.slice(lines.lastIndexOf('\n') + 1);
+      for (const line of onUnread === undefined ? [] : lines.split('\n').slice(0, -1)) {
+        const { data } = unreadFile.safeParse(jsonOrNull(line));
+        if (data !== undefined) onUnread?.(data.item);
+      }
+      if (!isReading || seen.skipped !== '') return;
       seen.skipped = SKIPPED.exec(lines)?.[0] ?? '';
       // The result is useless now, and the rest could take days.
       if (seen.skipped !== '') child.kill();
@@ -73,6 +83,7 @@ export async function runRestic(
   );
   signal.throwIfAborted();
   if (failure === null && seen.skipped === '') return;
+  if (failure?.status === INCOMPLETE && onUnread !== undefined) return;
   const said = seen.skipped.replace(LEAD, '') || child.stderr;
   if (said.includes('already locked'))
     throw new RepositoryLocked('conflict', 'Another restic process has locked the repository', {
