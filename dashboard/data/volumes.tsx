@@ -1,5 +1,9 @@
 import type { VNode } from 'preact';
-import { describeFailover, describeLiveCopy } from '../../src/api/survival/describe-live-copy.ts';
+import {
+  describeFailover,
+  describeLiveCopy,
+  describeVerifying,
+} from '../../src/api/survival/describe-live-copy.ts';
 import type { VolumeResource, Warned } from '../../src/api/data/volume.ts';
 import type { AppProps, TabProps } from '../app/props.ts';
 import { filesLink } from '../files/links.ts';
@@ -52,6 +56,7 @@ function VolumeCard({ app, overview: { peers }, volume }: Props & TabProps): VNo
     Mount: mount === null ? 'not mounted' : `${mount.type}:${mount.path}`,
     Follower: follower?.name,
     'Live copy': copy && describeLiveCopy(copy),
+    Verifying: (copy?.verification && describeVerifying(copy.verification)) ?? undefined,
     Failover: copy && describeFailover(copy),
     Problem: copy?.problem ?? undefined,
   };
@@ -122,6 +127,11 @@ function Mount({ app, volume: { id, name, mount } }: Props): VNode {
   );
 }
 
+function Doing({ app, volume }: AppProps & { readonly volume: string }): VNode {
+  const { data } = useResource(`/kith/apps/${app.id}/volumes/${volume}`, { everyMs: 2_000 });
+  return <p role="status">{data?.doing != null && `Kith is ${data.doing}.`}</p>;
+}
+
 function Move({ app, volume: { id, name, peer } }: Props): VNode {
   const run = (form: FormData): Promise<Warned> =>
     api.post(`/kith/apps/${app.id}/volumes/${id}/move`, { peer: textOf(form, 'peer') }, WHILE_COPYING);
@@ -135,6 +145,7 @@ function Move({ app, volume: { id, name, peer } }: Props): VNode {
         copy.
       </p>
       <HostSelect holder={peer.id} isOther />
+      <Doing app={app} volume={id} />
     </DialogButton>
   );
 }

@@ -1,6 +1,7 @@
 import type { OpId, PeerId, VolumeId } from '../ids.ts';
 import type { VolumeRef } from './volumes.ts';
-import type { VerificationFact } from '../lib/reports/mirror.ts';
+import type { HandoverCheck } from '../data/live-copies/plan-verification.ts';
+import type { JobProgress, VerificationFact } from '../lib/reports/mirror.ts';
 import type { CommandOf } from '../ledger/command.ts';
 
 /** `source` names the writer's copy, and `copy` the mirror. */
@@ -27,7 +28,8 @@ export interface MirrorFeed extends AsyncDisposable {
     /** See `mayCopyUseReserve`. Any move may too, because Kith checks the room before its own. */
     readonly mayUseReserve?: boolean;
     readonly signal: AbortSignal;
-    readonly onProgress?: (sentBytes: number) => void;
+    /** `heldBytes` is what the holder had before this round. It is known only until a round has succeeded. */
+    readonly onProgress?: (sentBytes: number, heldBytes?: number) => void;
     /**
      * Lets a round without changes share a heartbeat with others that begin now. Any other round calls this before it
      * connects or sends files, and fails with it.
@@ -49,7 +51,7 @@ export interface MirrorVerifier {
   /** Mends the damage that the holder has found so far. */
   mendCopy(): Promise<void>;
   /** Walks over the mirror at full speed, and mends it. Rejects if it remains worse than the volume. */
-  verifyCopy(scope: 'all' | 'names', withinMs: number): Promise<void>;
+  verifyCopy(check: HandoverCheck, onProgress?: (progress: JobProgress) => void): Promise<void>;
 }
 
 /** The times of a backup and of its parent, whose unchanged files it does not read. */
@@ -90,7 +92,7 @@ export interface MirrorEngine extends AsyncDisposable {
   /** Makes a former writer's folder this peer's mirror, so that the first round sends little. It has the instant of `source`, at `writtenAt` (wall ms) or now. */
   adopt(part: MirrorPart, folder: string, writtenAt?: number): Promise<void>;
   drop(volume: VolumeId): Promise<void>;
-  /** Deletes what the engine stored about all sources except these copies. */
+  /** Deletes what the engine stored about all sources except these copies. A volume's id keeps the index of its taken mirror. */
   collect(sources: ReadonlySet<string>): Promise<void>;
   /**
    * Keeps the mirror's folder at one instant while `work` reads it. Later rounds are stored, and applied afterwards.
@@ -132,6 +134,8 @@ export interface MoveFeed extends AsyncDisposable {
   round(isStopped: boolean): Promise<void>;
   /** In the current or last round. */
   sentBytes(): number;
+  /** Of a large first round. */
+  progress(): JobProgress | null;
 }
 
 /** What a volume's writer needs for a move. */

@@ -4,7 +4,8 @@ import { messageOf, PlatformError } from '../../../src/errors.ts';
 import type { MirrorFeed } from '../../../src/interfaces/mirrors.ts';
 import { REST_MS, type FeedPlan } from '../../../src/data/live-copies/plan-feeds.ts';
 import { PROBLEM_LENGTH_MAX } from '../../../src/lib/reports/replica.ts';
-import type { MirrorFact } from '../../../src/lib/reports/mirror.ts';
+import type { JobProgress, MirrorFact } from '../../../src/lib/reports/mirror.ts';
+import { secondsLeft } from '../../../src/lib/text/time-left.ts';
 import { Changes } from '../../lib/waiting/changes.ts';
 import { onGrid } from '../../lib/waiting/timers.ts';
 import { NEWER_COPY } from './feed-counts.ts';
@@ -35,6 +36,7 @@ export class FeedLoop {
   #confirmedAt: number | null = null;
   #startedAt = Infinity;
   #sentBytes = 0;
+  #heldBytes = 0;
   #failures = 0;
   #problem = '';
   #isAhead = false;
@@ -61,10 +63,25 @@ export class FeedLoop {
     return this.#sentBytes;
   }
 
+  /** Of a large first round. */
+  get progress(): JobProgress | null {
+    const [totalBytes, skippedBytes] = [this.#totalBytes, this.#heldBytes];
+    if (this.#confirmedAt !== null || totalBytes == null) return null;
+    const doneBytes = Math.min(totalBytes, skippedBytes + this.#sentBytes);
+    const elapsedMs = performance.now() - this.#startedAt;
+    return {
+      doneBytes,
+      totalBytes,
+      secondsLeft: secondsLeft({ doneBytes, totalBytes, elapsedMs, skippedBytes }),
+    };
+  }
+
   get fact(): Omit<MirrorFact, 'copy'> {
+    const { progress } = this;
     return {
       ...(performance.now() - this.#startedAt >= LONG_MS && { sentBytes: this.#sentBytes }),
-      ...(this.#confirmedAt === null && this.#totalBytes != null && { totalBytes: this.#totalBytes }),
+      ...(progress && { totalBytes: progress.totalBytes, copiedBytes: progress.doneBytes }),
+      ...(progress?.secondsLeft != null && { secondsLeft: progress.secondsLeft }),
       ...(this.#neededBytes !== null && this.#isSizeFresh() && { neededBytes: this.#neededBytes }),
       ...(this.#failures > FAILURES_QUIET && {
         problem: this.#problem.slice(0, PROBLEM_LENGTH_MAX),
@@ -121,8 +138,8 @@ export class FeedLoop {
   }
 
   /** A first copy has no age, so only the total shows how far behind it is. */
-  async #onProgress(bytes: number): Promise<void> {
-    this.#sentBytes = bytes;
+  async #onProgress(bytes: number, heldBytes: number): Promise<void> {
+    [this.#sentBytes, this.#heldBytes] = [bytes, heldBytes];
     if (this.#confirmedAt !== null || this.#totalBytes !== undefined || bytes < LARGE_BYTES) return;
     this.#totalBytes = null;
     this.#totalBytes = await this.#measure().catch(() => null);
@@ -135,14 +152,18 @@ export class FeedLoop {
   /** Returns the wait before the next round. */
   async #send(feed: MirrorFeed, requests: readonly Request[]): Promise<number> {
     const { signal } = this.#end;
-    [this.#startedAt, this.#sentBytes] = [performance.now(), 0];
+    [this.#startedAt, this.#sentBytes, this.#heldBytes] = [
+      performance.now(),
+      0,
+      this.#heldBytes + this.#sentBytes,
+    ];
     try {
       const result = await feed.round({
         isStopped: requests.some(({ isStopped }) => isStopped),
         mayUseReserve: this.mayUseReserve,
         signal,
         ...(requests.length === 0 && { unlessIdle: () => Promise.resolve() }),
-        onProgress: (bytes) => void this.#onProgress(bytes),
+        onProgress: (bytes, heldBytes = 0) => void this.#onProgress(bytes, heldBytes),
       });
       this.#log.debug({ ...result, tookMs: Math.round(performance.now() - this.#startedAt) }, 'mirror round');
       [this.#confirmedAt, this.#failures] = [this.#startedAt, 0];

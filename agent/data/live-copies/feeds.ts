@@ -66,6 +66,7 @@ export class Feeds {
     return {
       round: (isStopped) => loop.round(isStopped),
       sentBytes: () => loop.sentBytes,
+      progress: () => loop.progress,
       [Symbol.asyncDispose]: async () => {
         this.#moves.delete(plan);
         this.follow();

@@ -1,7 +1,7 @@
 import { dequal } from 'dequal';
 import type { VolumeId } from '../../../src/ids.ts';
 import type { HeldMirror, MirrorEngine, MirrorVerifier } from '../../../src/interfaces/mirrors.ts';
-import { holdersOf, mirrorOf, seedOf } from '../../../src/ledger/volumes/holders.ts';
+import { holdersOf, mirrorOf, seedOf, writerOf } from '../../../src/ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
 import {
   heldFact,
@@ -176,6 +176,9 @@ export class MirrorUpkeep {
       return holdersOf(volume).concat(seedOf(volume) ?? []);
     });
     const sources = new Set(places.flatMap(({ peer, copy }) => (peer === localPeer.self ? copy : [])));
+    // Without that index, the first feed reads all files. Its holder may be off for weeks.
+    for (const { volume } of mirroredIn(localPeer.view().apps))
+      if (writerOf(volume) === localPeer.self) sources.add(volume.id);
     if (!dequal(sources, this.#sources)) await engine.collect(sources);
     this.#sources = sources;
   }

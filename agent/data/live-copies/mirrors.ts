@@ -54,8 +54,10 @@ import { hasMissedProbe } from '../../../src/hosts/membership/missed-probe.ts';
 import { forcedWaitMs } from '../../../src/peer/leases/forced-wait.ts';
 import { stillRunning } from '../../../src/data/live-copies/still-running.ts';
 
-/** A round, a slug or the stored rounds of a mirror can be large. */
+/** A slug or the stored rounds of a mirror can be large. */
 const WORK_MS = 3_600_000;
+/** The first round after a start looks at every name, which can take hours. A round fails by itself if it stalls. */
+const ROUND_MS = 14 * 24 * 3_600_000;
 const VOTE_MS = 15_000;
 const PREPARE_AGAIN = { firstMs: 1_000, maxMs: 30_000 };
 
@@ -218,7 +220,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     const { localPeer, mesh } = this.#parts;
     if (peer === localPeer.self) return this.#answer(request, peer);
     return askPeer(mesh, peer, mirrorService, request, {
-      withinMs: WORK_MS,
+      withinMs: ['refresh', 'mend', 'verify'].includes(request.do) ? ROUND_MS : WORK_MS,
       host: peerRef(localPeer.view(), peer).name,
       signal: AbortSignal.any([signal]),
     });

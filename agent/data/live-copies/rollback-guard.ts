@@ -87,9 +87,9 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
         const result = await feed.round({
           ...options,
           ...(mayBeat && { unlessIdle: prepare }),
-          onProgress(bytes) {
+          onProgress(...bytes) {
             hasChanged = true;
-            options.onProgress?.(bytes);
+            options.onProgress?.(...bytes);
           },
         });
         if (shown.length === 0) {

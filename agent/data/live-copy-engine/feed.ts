@@ -54,6 +54,7 @@ export class Feed implements MirrorFeed {
   #sources: readonly Source[] = [];
   #link: FeedLink | null = null;
   #refusals = 0;
+  #hasSucceeded = false;
   readonly #verifiers: ReadonlyMap<string, Verifier>;
   /** Rounds and the steps of verifiers share the connection. */
   readonly #turn = new Semaphore(1);
@@ -117,16 +118,18 @@ export class Feed implements MirrorFeed {
       const link = kept ?? (await this.#connect(AbortSignal.any([signal, this.#closing.signal])));
       link.wire.setPaced(!isStopped);
       await link.keepReserve(mayUseReserve !== true);
-      let sentBytes = 0;
+      let [sentBytes, heldBytes] = [0, 0];
+      for (const { files } of this.#hasSucceeded ? [] : this.#sources)
+        heldBytes += await link.inTurn(() => files.call('heldBytes'));
       link.onSent = (bytes) => {
         sentBytes += bytes;
-        onProgress?.(sentBytes);
+        onProgress?.(sentBytes, heldBytes);
       };
       if (kept === null || unlessIdle !== undefined) await link.run(null);
       const parts = { link, freezer: this.#options.freezer, folders: this.paths.map(({ folder }) => folder) };
       const { workMs, pauseMs } = await (isStopped ? captureStopped(parts) : captureRunning(parts));
       await link.finish();
-      this.#refusals = 0;
+      [this.#refusals, this.#hasSucceeded] = [0, true];
       if (kept === null) {
         await link.tell('settle');
         for (const [copy, path] of link.lost) this.#verifiers.get(copy)?.noteResent(path);

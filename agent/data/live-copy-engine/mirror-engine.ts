@@ -50,7 +50,7 @@ export type MirrorEngineOptions = {
 };
 
 const TAKEN = 'taken';
-/** How long the index of a taken mirror waits for a feed. */
+/** How long the index of a taken mirror waits for a feed, if the volume has no live copy. */
 const TAKEN_KEPT_MS = 24 * 3_600_000;
 
 export async function openMirrorEngine(
@@ -140,9 +140,12 @@ export async function openMirrorEngine(
     },
     async collect(sources) {
       for (const name of await namesOf(indexes)) {
-        const [path, source = ''] = [join(indexes, name), name.split('.')[1]];
+        const path = join(indexes, name);
+        const [volume = '', source = ''] = name.split('.');
         const isWanted =
-          source === TAKEN ? Date.now() - (await mtimeOf(path)) < TAKEN_KEPT_MS : sources.has(source);
+          source === TAKEN
+            ? sources.has(volume) || Date.now() - (await mtimeOf(path)) < TAKEN_KEPT_MS
+            : sources.has(source);
         if (!isWanted && feedsWith(({ index }) => index === path).length === 0) await bin.add(path);
       }
     },

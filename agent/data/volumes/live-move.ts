@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { dequal } from 'dequal';
+import { describeProgress } from '../../../src/api/survival/describe-live-copy.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId, PeerId } from '../../../src/ids.ts';
 import type { MoveFeed } from '../../../src/interfaces/mirrors.ts';
@@ -67,7 +68,12 @@ export async function moveLive(
   let hasInstant: boolean;
   {
     say('copying');
-    using _ = setInterval(() => say(`copying, ${Math.ceil(feed.sentBytes() / 1024 ** 2)} MB`), SAY_MS);
+    using _ = setInterval(() => {
+      const progress = feed.progress();
+      say(
+        `copying, ${progress ? describeProgress(progress) : `${Math.ceil(feed.sentBytes() / 1024 ** 2)} MB`}`,
+      );
+    }, SAY_MS);
     hasInstant = await copyAhead(feed, prepare(), closing);
   }
   const startedAt = performance.now();

@@ -1,3 +1,4 @@
+import { describeProgress } from '../../../src/api/survival/describe-live-copy.ts';
 import type { MirrorPart } from '../../../src/interfaces/mirrors.ts';
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
 import { mirrorOf } from '../../../src/ledger/volumes/holders.ts';
@@ -31,6 +32,7 @@ export async function verifySource(
   while (isUsable()) {
     const fact = mirrors.verifierOf(copy)?.fact;
     if (fact?.isRunning !== true || fact.problem !== null) return;
+    if (fact.progress !== undefined) work.say(volume.id, `verifying, ${describeProgress(fact.progress)}`);
     await pause(LOOK_MS, closing);
   }
 }
@@ -44,8 +46,12 @@ export async function verifyTarget(
   const isSwap = mirrorOf(work.must(part).volume)?.copy === part.copy;
   work.say(part.volume, 'verifying the copy');
   try {
-    for (const { scope, withinMs } of planHandover(isSwap, isHurried(parts)))
-      await parts.mirrors.verifierOf(part.copy)?.verifyCopy(scope, withinMs);
+    for (const check of planHandover(isSwap, isHurried(parts)))
+      await parts.mirrors
+        .verifierOf(part.copy)
+        ?.verifyCopy(check, (progress) =>
+          work.say(part.volume, `verifying the copy, ${describeProgress(progress)}`),
+        );
   } catch (error) {
     // This host's files become the mirror, so they outlive the move.
     if (!isSwap || !isHurried(parts)) throw error;

@@ -1,4 +1,8 @@
 import type { PeerId } from '../../ids.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import type { Volume } from '../../ledger/volumes/volume-types.ts';
+import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
+import { isAlive } from '../survival/live-copy.ts';
 import type { View } from '../../ledger/view.ts';
 import { mirrorOf, writerOf } from '../../ledger/volumes/holders.ts';
 import { mirrorHostName } from '../../ledger/volumes/lost-volume.ts';
@@ -12,6 +16,8 @@ export type PeerVolume = {
   readonly name: string;
   readonly follower?: string;
   readonly live_copy?: string;
+  /** In `live_copies`: the volume came from this peer, and has not been verified against its old files since. */
+  readonly is_unverified?: true;
 };
 
 /** Each list is absent if it would be empty. */
@@ -32,18 +38,30 @@ export function peerVolume(view: View, { app, volume }: OwnedVolume): PeerVolume
   };
 }
 
-export function peerMirrors(view: View, peer: PeerId): PeerMirrors {
+export function peerMirrors(view: View, peers: readonly PeerStatus[], peer: PeerId): PeerMirrors {
   const [held, taken]: [PeerVolume[], PeerVolume[]] = [[], []];
   for (const app of view.apps.values()) {
     for (const volume of app.destroyed ? [] : app.volumes.values()) {
       const { name, mirror, from, ready, handover } = volume;
       if (mirror?.isOn !== true) continue;
-      if (mirrorOf(volume)?.peer === peer) held.push({ app: app.name, name });
+      if (mirrorOf(volume)?.peer === peer)
+        held.push({
+          app: app.name,
+          name,
+          ...(from?.peer === peer && isUnverified(peers, volume) && { is_unverified: true }),
+        });
       else if (ready && from?.peer === peer && handover !== undefined && handover.cause !== 'switch')
         taken.push({ app: app.name, name });
     }
   }
   return { ...(held.length > 0 && { live_copies: held }), ...(taken.length > 0 && { failed_over: taken }) };
+}
+
+/** False if one of the two hosts is away, because nothing can be verified then. */
+function isUnverified(peers: readonly PeerStatus[], volume: Volume): boolean {
+  const status = mirrorStatus(peers, volume);
+  if (status?.isReachable !== true || !isAlive(peers, writerOf(volume))) return false;
+  return status.verification?.verifiedAt == null || status.verification.hasMoved === true;
 }
 
 /** The volumes on this peer of apps that can still be restored. */

@@ -15,7 +15,10 @@ export function describeLostCopies({
   trashed_volumes: trashed = [],
 }: Pick<PeerResource, 'name' | 'live_copies' | 'trashed_volumes'>): readonly string[] {
   return [
-    ...copies.map(({ app, name }) => `The volume ${name} of ${app} loses its live copy with ${host}`),
+    ...copies.map(
+      ({ app, name, is_unverified: isUnverified }) =>
+        `The volume ${name} of ${app} loses its live copy with ${host}${isUnverified === true ? `, and has not been verified since it moved. \`kith peers:remove\` verifies it first, unless forced` : ''}`,
+    ),
     ...trashed.map(
       ({ app, name }) =>
         `The destroyed app ${app} has its volume ${name} on ${host}. Without that host, restoring it needs a live copy or a backup`,

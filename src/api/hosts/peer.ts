@@ -170,7 +170,7 @@ function peerResource(
     ...pinnedAt(view, current),
     ...(leaving > 0 && { leaving_volumes: leaving }),
     volumes: volumes.map((owned) => peerVolume(view, owned)),
-    ...peerMirrors(view, member.peer),
+    ...peerMirrors(view, statuses, member.peer),
     ...(recovering.length === 0 ? {} : { recovering }),
     draining: facts?.draining ?? false,
     relayed: relayedLinks(view, status),

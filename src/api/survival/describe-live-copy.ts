@@ -1,6 +1,8 @@
 import { formatDuration } from '../../lib/text/duration.ts';
-import type { LiveCopyResource } from './live-copy-types.ts';
-import type { DamagedFile } from '../../lib/reports/mirror.ts';
+import { largeSize } from '../../lib/text/large-size.ts';
+import { withTimeLeft } from '../../lib/text/time-left.ts';
+import type { LiveCopyResource, VerificationResource } from './live-copy-types.ts';
+import type { DamagedFile, JobProgress } from '../../lib/reports/mirror.ts';
 
 /** `on attic, 10s old` */
 export function describeLiveCopy({
@@ -9,13 +11,29 @@ export function describeLiveCopy({
   age_seconds: age,
   sent_bytes: sent,
   total_bytes: total,
+  copied_bytes: copied,
+  seconds_left: secondsLeft = null,
 }: LiveCopyResource): string {
   if (peer === null) return 'waiting for a host';
   if (state === 'unreachable') return `on ${peer.name}, unreachable`;
+  if (age === null && total !== undefined && copied !== undefined)
+    return `copying to ${peer.name}, ${describeProgress({ doneBytes: copied, totalBytes: total, secondsLeft })}`;
   const progress = sent === null ? '' : `, ${Math.round(sent / 1_024 ** 2)} MB sent`;
   const whole = total === undefined ? '' : `, ${Math.round(total / 1_024 ** 2)} MB in all`;
   if (age === null) return `copying to ${peer.name}${progress}${whole}`;
   return `on ${peer.name}, ${formatDuration(age * 1_000)} old${progress}`;
+}
+
+/** `410 GiB of 1.5 TiB, about 3h 20m left` */
+export function describeProgress({ doneBytes, totalBytes, secondsLeft }: JobProgress): string {
+  return `${largeSize(doneBytes)} of ${largeSize(totalBytes)}${withTimeLeft(secondsLeft)}`;
+}
+
+/** Null unless the comparison has figures. */
+export function describeVerifying({ progress }: VerificationResource): string | null {
+  if (progress === undefined) return null;
+  const { done_bytes: doneBytes, total_bytes: totalBytes, seconds_left: secondsLeft } = progress;
+  return describeProgress({ doneBytes, totalBytes, secondsLeft });
 }
 
 export function describeFailover({

@@ -16,6 +16,10 @@ export type LiveCopyResource = {
   readonly sent_bytes: number | null;
   /** The size of the files, during a large first copy. A copy that resumes sends less. */
   readonly total_bytes?: number;
+  /** With `total_bytes`: how much of that has arrived, also in earlier attempts. Absent from older agents. */
+  readonly copied_bytes?: number;
+  /** With `copied_bytes`. Null until the pace is known. */
+  readonly seconds_left?: number | null;
   /** Why no host takes the copy, or why the last round failed. */
   readonly problem: string | null;
   /** Whether the copy would take over by itself if the volume's host died now. */
@@ -32,6 +36,12 @@ export type VerificationResource = {
   /** When the last complete comparison of the volume and its copy began. */
   readonly verified_at: string | null;
   readonly is_running: boolean;
+  /** Present once a comparison has run for some seconds. `seconds_left` is null until its pace is known. */
+  readonly progress?: {
+    readonly done_bytes: number;
+    readonly total_bytes: number;
+    readonly seconds_left: number | null;
+  };
   /** The latest few files, newest first. */
   readonly mended: readonly (DamagedFile & { readonly mended_at: string })[];
   /** The first few files that Kith could not mend. */

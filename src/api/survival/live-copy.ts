@@ -49,6 +49,10 @@ export function liveCopyOf(
     age_seconds: status?.ageSeconds ?? null,
     sent_bytes: status?.sentBytes ?? null,
     ...(status?.totalBytes !== undefined && { total_bytes: status.totalBytes }),
+    ...(status?.copiedBytes !== undefined && {
+      copied_bytes: status.copiedBytes,
+      seconds_left: status.secondsLeft ?? null,
+    }),
     problem: status === null ? whyWaiting(view, peers, owned) : status.problem,
     fails_over: failsOver(volume) && why === null,
     why_no_failover: why,
@@ -76,6 +80,13 @@ function verificationResource(fact: VerificationFact): VerificationResource {
   return {
     verified_at: fact.verifiedAt === null ? null : new Date(fact.verifiedAt).toISOString(),
     is_running: fact.isRunning,
+    ...(fact.progress && {
+      progress: {
+        done_bytes: fact.progress.doneBytes,
+        total_bytes: fact.progress.totalBytes,
+        seconds_left: fact.progress.secondsLeft,
+      },
+    }),
     mended: fact.mended.map(({ host, path, at }) => ({ host, path, mended_at: isoTime(at) })),
     damaged: fact.damaged,
     problem: fact.problem,

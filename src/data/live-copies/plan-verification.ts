@@ -3,6 +3,10 @@ import { PATH_LENGTH_MAX } from '../../lib/reports/mirror.ts';
 const DAY_MS = 24 * 3_600_000;
 const BYTES_PER_DAY = 10 * 1024 ** 3;
 const DAYS_MAX = 30;
+const SMALL_BYTES = 32 * 1024 ** 2;
+
+/** `unverified` covers the files that were written since the last verification began. */
+export type HandoverCheck = { readonly scope: 'all' | 'unverified' | 'names'; readonly withinMs: number };
 
 /** A small volume is verified daily, and a large one monthly. A clock that was set back cannot put it off for long. */
 export function isWalkDue(
@@ -20,18 +24,20 @@ export function isWalkNear(last: Parameters<typeof isWalkDue>[0], now: number): 
 
 /**
  * How long to verify the target of a move before it takes over. In a swap, the former writer's files become the mirror,
- * so the rest can follow afterwards. Names cannot wait as well, because a missing file then looks like a deletion.
+ * so the next verification can still mend the rest. Names cannot wait as well, because a missing file then looks like a deletion.
  * @param isHurried the writer's host may shut down within a minute, or its disk is in trouble
  */
-export function planHandover(
-  isSwap: boolean,
-  isHurried: boolean,
-): readonly { readonly scope: 'all' | 'names'; readonly withinMs: number }[] {
+export function planHandover(isSwap: boolean, isHurried: boolean): readonly HandoverCheck[] {
   if (!isSwap) return [{ scope: 'all', withinMs: Infinity }];
   return [
     { scope: 'names', withinMs: isHurried ? 10_000 : Infinity },
-    { scope: 'all', withinMs: 3_000 },
+    { scope: 'unverified', withinMs: 3_000 },
   ];
+}
+
+/** A small volume is read whole before a swap, because that costs next to nothing. */
+export function skipsVerified(last: { readonly bytes: number }): boolean {
+  return last.bytes > SMALL_BYTES;
 }
 
 export function shortPath(path: string): string {

@@ -18,6 +18,8 @@ export type MirrorStatus = {
   /** The progress of a long round. */
   readonly sentBytes: number | null;
   readonly totalBytes?: number | undefined;
+  readonly copiedBytes?: number | undefined;
+  readonly secondsLeft?: number | undefined;
   readonly problem: string | null;
   /** The problem is that the mirror has newer files than the volume. */
   readonly isAhead: boolean;
@@ -43,6 +45,8 @@ export function mirrorStatus(peers: readonly PeerStatus[], volume: Volume): Mirr
   const {
     sentBytes = null,
     totalBytes,
+    copiedBytes,
+    secondsLeft,
     problem = null,
     verification = null,
   } = factAt(writerOf(volume)) ?? {};
@@ -66,6 +70,8 @@ export function mirrorStatus(peers: readonly PeerStatus[], volume: Volume): Mirr
         : verification.verifiedAt !== null && verification.damaged.length === 0,
     sentBytes,
     totalBytes,
+    copiedBytes,
+    secondsLeft,
     problem,
     isAhead: factAt(writerOf(volume))?.isAhead ?? isOlderCopyAhead(problem),
   };

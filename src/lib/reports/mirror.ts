@@ -8,6 +8,9 @@ export type MirrorFact = {
   readonly sentBytes?: number;
   /** From the writer, during a large first round: the size of the volumes that it covers. */
   readonly totalBytes?: number;
+  /** With `totalBytes`. `copiedBytes` includes what earlier attempts have sent. */
+  readonly copiedBytes?: number;
+  readonly secondsLeft?: number;
   /** From the writer: why the last round failed. */
   readonly problem?: string;
   /** The problem is that the mirror has newer files than the volume. */
@@ -34,11 +37,21 @@ export const PATH_LENGTH_MAX = 120;
 /** `host` names the host whose disk had the damage. */
 export type DamagedFile = { readonly host: string; readonly path: string };
 
+export type JobProgress = {
+  readonly doneBytes: number;
+  readonly totalBytes: number;
+  readonly secondsLeft: number | null;
+};
+
 /** Times are by the writer's wall clock. */
 export type VerificationFact = {
   /** When the last complete walk over both copies began. */
   readonly verifiedAt: number | null;
   readonly isRunning: boolean;
+  /** Of a long walk. */
+  readonly progress?: JobProgress;
+  /** The volume and the mirror have changed places since the last complete walk. */
+  readonly hasMoved?: boolean;
   /** The latest few, newest first. */
   readonly mended: readonly (DamagedFile & { readonly at: number })[];
   /** The first few of each side. */

@@ -117,6 +117,14 @@ const damagedFile = z.object({ host: z.string().max(256), path: z.string().max(P
 const verification = z.object({
   verifiedAt: z.number().nullable(),
   isRunning: z.boolean(),
+  progress: z
+    .object({
+      doneBytes: z.number().min(0),
+      totalBytes: z.number().min(0),
+      secondsLeft: z.number().min(0).nullable(),
+    })
+    .exactOptional(),
+  hasMoved: z.boolean().exactOptional(),
   mended: z.array(damagedFile.extend({ at: z.number() })).max(FILES_LISTED_MAX),
   damaged: z.array(damagedFile).max(2 * FILES_LISTED_MAX),
   problem: z.string().max(PROBLEM_LENGTH_MAX).nullable(),
@@ -133,6 +141,8 @@ const mirror = z.object({
   copy: z.string().max(64),
   ageSeconds: z.number().min(0).exactOptional(),
   totalBytes: z.number().min(0).exactOptional(),
+  copiedBytes: z.number().min(0).exactOptional(),
+  secondsLeft: z.number().min(0).exactOptional(),
   sentBytes: z.number().min(0).exactOptional(),
   problem: z.string().max(PROBLEM_LENGTH_MAX).exactOptional(),
 });

@@ -104,7 +104,7 @@ test('mends names, sizes and edits in the copy, without spreading the rot of the
   );
   rot(`a/data/${CAT}`, 5);
   sh(`cd ${COPY}/z; rm -r gone two; truncate -s 2 short; echo next > edited; touch extra; ln -sf x link`);
-  await amidRounds(verifier().verifyCopy('names', Infinity));
+  await amidRounds(verifier().verifyCopy({ scope: 'names', withinMs: Infinity }));
   expect(await hosts.mirrored()).toEqual(good);
   expect((await verify()).mended).toContain(`a:${CAT}`);
   expect(sh('ls -A b')).not.toContain('.unclear');
@@ -181,6 +181,74 @@ test("mends a promoted copy from the former writer's files", async () => {
   await restart('b');
   expect(await verify()).toEqual({ mended: [`b:${CAT}`], damaged: [] });
   expect([treeOf(hosts.folder('b')), await hosts.mirrored('a')]).toEqual([good, good]);
+});
+
+/** More than a volume that is always read whole. */
+const LARGE = 'yes | head -c 40000001 > big';
+
+test('a handover keeps the verification, and changes no inode or ctime', async () => {
+  const { hosts, folder, sh, restart, verify, verifier } = await start();
+  await verify();
+  const { verifiedAt } = verifier().fact;
+  const stamps = (path: string) => sh(`cd ${path}; find . -mindepth 1 -printf '%p %i %C@\\n' | sort`);
+  const before = [stamps(folder), stamps(COPY)];
+  await hosts.b.take(VOLUME, hosts.folder('b'));
+  await hosts.a.adopt({ volume: VOLUME, source: 'a', copy: 'm' }, folder);
+  await restart('b');
+  await verifier().step();
+  expect(verifier().fact).toMatchObject({ verifiedAt, isRunning: false, hasMoved: true });
+  await hosts.a.holdStill(VOLUME, async () => undefined, { since: null, at: 1, signal });
+  expect([stamps('a/.mirrors/held/data/files'), stamps('b/data')]).toEqual(before);
+  await verify();
+  expect(verifier().fact.hasMoved).toBeUndefined();
+});
+
+test('a new copy after a handover gets a slow first walk', async () => {
+  const { hosts, restart, verify, verifier } = await start(LARGE);
+  await verify();
+  await hosts.b.take(VOLUME, hosts.folder('b'));
+  await restart('b');
+  await verifier().step();
+  expect(verifier().fact).toMatchObject({ verifiedAt: null, isRunning: true });
+});
+
+test('before a swap, a large copy is read only where it has changed since its verification', async () => {
+  const { rot, sh, round, verify, verifier, amidRounds, isWhole } = await start(LARGE);
+  await sleep(50);
+  await verify();
+  sh(`cp a/data/${CAT} a/data/new`);
+  await round();
+  await amidRounds(verifier().verifyCopy({ scope: 'names', withinMs: Infinity }));
+  for (const name of [CAT, 'new']) rot(`${COPY}/${name}`, 5);
+  await amidRounds(verifier().verifyCopy({ scope: 'unverified', withinMs: Infinity }));
+  expect([isWhole(`${COPY}/new`), isWhole(`${COPY}/${CAT}`)]).toEqual([true, false]);
+  expect((await verify()).mended).toContain(`b:${CAT}`);
+});
+
+test('a first backup does not repeat a verification that has just ended', async () => {
+  const { hosts, rot, sh, round, verify } = await start();
+  await sleep(50);
+  await verify();
+  const backUp = () => hosts.b.holdStill(VOLUME, async () => 'done', { since: null, at: Date.now(), signal });
+  rot(`${COPY}/${CAT}`, 5);
+  await backUp();
+  sh(`cp a/data/${CAT} a/data/new`);
+  await round();
+  await hosts.mirrored();
+  rot(`${COPY}/new`, 5);
+  await expect(backUp()).rejects.toThrow('"new"');
+});
+
+test('a backup skips the files of a parent that did not read the copy', async () => {
+  const { hosts, rot, sh, round } = await start();
+  const backUp = (since: number) =>
+    hosts.b.holdStill(VOLUME, async () => 'done', { since, at: Date.now(), signal });
+  rot(`${COPY}/${CAT}`, 5);
+  await sleep(50);
+  await backUp(Date.now());
+  sh('mv a/data/z a/data/y');
+  await round();
+  await expect(backUp(Date.now())).rejects.toThrow('y/deep/cat');
 });
 
 test('a backup verifies the files that it reads, and no others', async () => {

@@ -67,7 +67,12 @@ async function host() {
       barFailover: async (): Promise<boolean> => true,
       prepare: async () => {},
       verifierOf: () => ({ verifyCopy }),
-      feed: () => ({ round, sentBytes: () => 0, [Symbol.asyncDispose]: async () => {} }),
+      feed: () => ({
+        round,
+        sentBytes: () => 0,
+        progress: () => null,
+        [Symbol.asyncDispose]: async () => {},
+      }),
     },
   };
   const work = new VolumeWork(parts as never, () => {});

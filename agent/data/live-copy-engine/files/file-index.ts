@@ -18,7 +18,7 @@ export type Node = {
 };
 
 /** Two indexes with the same `token` describe the same tree. `role` is "mirror" while only batches change the files, and none is half applied. */
-type Fact = 'token' | 'key' | 'role' | 'verification' | 'lost';
+type Fact = 'token' | 'key' | 'role' | 'verification' | 'walked' | 'lost';
 type ChunkRow = { readonly id: number; readonly chunk: number; readonly sums: Uint8Array };
 
 const PAGE_ROWS = 256;
@@ -47,6 +47,13 @@ export class FileIndex extends IndexDatabase {
 
   lastId(): number {
     return this.#ids('SELECT max(id) AS id FROM nodes')[0] ?? ROOT;
+  }
+
+  /** The size of the files with an id above `low`, up to `high`. */
+  bytesBetween(low: number, high: number): number {
+    return (
+      this.#ids('SELECT total(size) AS id FROM nodes WHERE nodes.id > ? AND nodes.id <= ?', low, high)[0] ?? 0
+    );
   }
 
   firstIds(count: number): number[] {
@@ -175,6 +182,10 @@ export class FileIndex extends IndexDatabase {
     return this.all<{ at: number }>('SELECT at FROM backups WHERE id = ? AND mark = ?', id, mark)[0]?.at;
   }
 
+  hasBackupMark(id: number): boolean {
+    return this.#ids('SELECT id FROM backups WHERE id = ?', id).length > 0;
+  }
+
   noteBackup(id: number, mark: number, at: number): void {
     if (this.backedUpAt(id, mark) === undefined)
       this.run('REPLACE INTO backups VALUES (?, ?, ?)', id, mark, at);
@@ -196,7 +207,8 @@ export class FileIndex extends IndexDatabase {
     this.run(
       'INSERT INTO main.damage SELECT * FROM former.damage WHERE id IN (SELECT id FROM main.nodes WHERE inode IS NOT NULL)',
     );
-    this.run("INSERT INTO main.facts SELECT * FROM former.facts WHERE name = 'verification'");
+    this.run("INSERT INTO main.facts SELECT * FROM former.facts WHERE name IN ('verification', 'walked')");
+    this.run('INSERT INTO main.backups SELECT * FROM former.backups WHERE id IN (SELECT id FROM main.nodes)');
     for (const sql of ['COMMIT', 'DETACH former', 'BEGIN']) this.run(sql);
   }
 

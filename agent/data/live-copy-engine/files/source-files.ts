@@ -85,6 +85,10 @@ export class SourceFiles {
     return this.#index.fact('token');
   }
 
+  heldBytes(): number {
+    return this.#index.bytesBetween(ROOT, Number.MAX_SAFE_INTEGER);
+  }
+
   /** Empties the index, for `learn` to fill it with the holder's. */
   reset(key: string): void {
     const isBlank = this.#index.lastId() === ROOT;

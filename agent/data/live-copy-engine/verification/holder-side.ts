@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import { chmodSync, lstatSync } from 'node:fs';
+import type { BackupScope } from '../../../../src/interfaces/mirrors.ts';
 import { namesIn, pathIn, pathOf, targetOf } from '../../lib/volume-files/handles.ts';
 import { kindOf, statOf } from '../../lib/volume-files/inodes.ts';
 import { setAttributes } from '../files/apply-batch.ts';
@@ -8,15 +9,22 @@ import { closing, stampOf } from '../files/inodes.ts';
 import type { Opener, Side } from './inspector.ts';
 import type { Scope } from './requests.ts';
 import { MISFIT } from './spots.ts';
+import { isWalked, type Walked, walkedIn } from './walked.ts';
+
+/** A backup relies on a verification that ended this recently. */
+const JUST_WALKED_MS = 24 * 3_600_000;
 
 /** Only batches change a mirror, so every difference from its index is damage. */
 export class HolderSide implements Side {
   readonly folder: string;
   readonly #index: FileIndex;
+  readonly #justWalked: Walked | null;
 
   constructor(folder: string, index: FileIndex) {
     this.folder = folder;
     this.#index = index;
+    const walked = walkedIn(index);
+    this.#justWalked = walked !== null && Date.now() - walked.endedAt < JUST_WALKED_MS ? walked : null;
   }
 
   visit(node: Node, handle: number | null, scope: Scope, open: Opener): boolean {
@@ -28,9 +36,7 @@ export class HolderSide implements Side {
     if (kind === 'folder') this.#visitFolder(node, handle);
     if (kind !== 'file') return false;
     if (scope === 'all' || !isStamped(node, handle)) return true;
-    if (scope === 'names') return false;
-    const readAt = this.#index.backedUpAt(id, this.#markOf(id, handle));
-    return readAt === undefined || (readAt !== scope.at && readAt > (scope.since ?? -Infinity));
+    return scope !== 'names' && this.#needsReading(id, handle, scope);
   }
 
   leave(node: Node, handle: number, scope: Scope): void {
@@ -52,6 +58,21 @@ export class HolderSide implements Side {
     const wasStamped = isStamped(node, handle);
     write();
     if (wasStamped) this.#index.stamp(node.id, stampOf(statOf(handle)));
+  }
+
+  /** Whether restic will read the file, and nothing has just verified it. */
+  #needsReading(id: number, handle: number, { since, at }: BackupScope): boolean {
+    const index = this.#index;
+    const mark = this.#markOf(id, handle);
+    // The parent may be from the time when these files were the volume, which leaves no marks.
+    if (since !== null && Number(statOf(handle).ctimeMs) < since && !index.hasBackupMark(id))
+      index.noteBackup(id, mark, since);
+    if (isWalked(this.#justWalked, handle)) {
+      index.noteBackup(id, mark, at);
+      return false;
+    }
+    const readAt = index.backedUpAt(id, mark);
+    return readAt === undefined || (readAt !== at && readAt > (since ?? -Infinity));
   }
 
   #hasAllNames(id: number, handle: number, open: Opener): boolean {

@@ -11,6 +11,7 @@ import { OpenFolders } from '../files/open-folders.ts';
 import { DiskFile, isDiskFault, rewriteChunk } from './disk-file.ts';
 import type { Inspection, Replies, Request, Scope } from './requests.ts';
 import { type Spot, UNREADABLE } from './spots.ts';
+import { isWalked, noteWalked, type Walked, walkedIn } from './walked.ts';
 
 /** Null if the name is missing, and undefined if its folder is. The caller closes the handle. */
 export type Opener = (link: Link) => number | null | undefined;
@@ -64,6 +65,7 @@ export class Inspector implements Disposable {
 
   #reply(request: Exclude<Request, { do: 'write' }>): Replies[Request['do']] {
     if (request.do === 'inspect') return this.#inspect(request);
+    if (request.do === 'measure') return this.#measure(request.from, request.to);
     if (request.do === 'list') return this.#index.damageAfter(request.after);
     if (request.do === 'read') return this.#read(request.spot);
     if (request.do === 'plan') return this.#plan(request.spot, request.other)?.toString('base64') ?? null;
@@ -72,24 +74,33 @@ export class Inspector implements Disposable {
   }
 
   /** Walks on for one slice. `found` is the length of the whole list of damage. */
-  #inspect({ from, scope, limitMs, bytesMax }: Inspection): Replies['inspect'] {
+  #inspect({ from, scope, limitMs, bytesMax, walkMs, skipsVerified }: Inspection): Replies['inspect'] {
     const until = performance.now() + limitMs;
+    const skipped = skipsVerified === true ? walkedIn(this.#index) : null;
     let bytes = 0;
-    for (const [next, cost] of this.#walk(from, scope)) {
+    for (const [next, cost] of this.#walk(from, scope, skipped)) {
       bytes += cost;
       if (bytes >= bytesMax || performance.now() >= until)
         return { next, bytes, found: this.#index.damageCount() };
     }
+    if (walkMs !== undefined) noteWalked(this.#index, walkMs);
     return { next: null, bytes, found: this.#index.damageCount() };
   }
 
+  /** The size of the files on that stretch of a walk. */
+  #measure(from: Spot, to: Spot | null): number {
+    return (
+      this.#index.bytesBetween(to?.id ?? ROOT - 1, from.id) + ((to?.chunk ?? 0) - from.chunk) * CHUNK_BYTES
+    );
+  }
+
   /** Yields where to continue, and the bytes that the last step has read. */
-  *#walk(from: Spot, scope: Scope): Generator<readonly [Spot, number]> {
+  *#walk(from: Spot, scope: Scope, skipped: Walked | null): Generator<readonly [Spot, number]> {
     const index = this.#index;
     for (let node = index.nodeUpTo(from.id); node !== undefined; node = index.nodeUpTo(node.id - 1)) {
       const { id } = node;
       try {
-        yield* this.#walkNode(node, id === from.id ? from.chunk : 0, scope);
+        yield* this.#walkNode(node, id === from.id ? from.chunk : 0, scope, skipped);
         index.clearDamage({ id, chunk: UNREADABLE });
       } catch (error) {
         if (!isDiskFault(error)) throw error;
@@ -99,12 +110,18 @@ export class Inspector implements Disposable {
     }
   }
 
-  *#walkNode(node: Node, first: number, scope: Scope): Generator<readonly [Spot, number]> {
+  *#walkNode(
+    node: Node,
+    first: number,
+    scope: Scope,
+    skipped: Walked | null,
+  ): Generator<readonly [Spot, number]> {
     const { id, size } = node;
     const handle = this.#openNode(id);
     if (handle === undefined) return;
     using _ = handle === null ? null : closing(handle);
     if (!this.#side.visit(node, handle, scope, (link) => this.#open(link)) || handle === null) return;
+    if (isWalked(skipped, handle)) return;
     using file = new DiskFile(handle);
     for (let chunk = first; chunk * CHUNK_BYTES < size;) {
       const data = file.read(chunk);

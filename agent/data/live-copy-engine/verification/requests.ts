@@ -15,7 +15,19 @@ function makeShapes() {
   ]);
   return {
     request: z.discriminatedUnion('do', [
-      z.object({ do: z.literal('inspect'), from: spot, scope, limitMs: z.number(), bytesMax: z.number() }),
+      z.object({
+        do: z.literal('inspect'),
+        from: spot,
+        scope,
+        limitMs: z.number(),
+        bytesMax: z.number(),
+        /** The step belongs to a verification that began this long ago. Before format 23, a holder ignores both. */
+        walkMs: z.number().optional(),
+        /** Leaves out the contents that the last such verification has covered. */
+        skipsVerified: z.boolean().optional(),
+      }),
+      // Only to the writer.
+      z.object({ do: z.literal('measure'), from: spot, to: spot.nullable() }),
       z.object({ do: z.literal('list'), after: spot }),
       z.object({ do: z.literal('read'), spot }),
       z.object({ do: z.literal('plan'), spot, other: reading }),
@@ -24,6 +36,7 @@ function makeShapes() {
     ]),
     replies: {
       inspect: z.object({ next: spot.nullable(), bytes: z.number(), found: z.int() }),
+      measure: z.number(),
       list: z.array(spot.extend({ path: z.string() })),
       read: reading,
       plan: z.string().nullable(),

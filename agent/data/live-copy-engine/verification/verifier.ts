@@ -8,10 +8,17 @@
 import type { Logger } from 'pino';
 import { messageOf, PlatformError } from '../../../../src/errors.ts';
 import type { MirrorVerifier } from '../../../../src/interfaces/mirrors.ts';
-import { isWalkDue, isWalkNear, shortPath } from '../../../../src/data/live-copies/plan-verification.ts';
+import {
+  type HandoverCheck,
+  isWalkDue,
+  isWalkNear,
+  shortPath,
+  skipsVerified,
+} from '../../../../src/data/live-copies/plan-verification.ts';
 import {
   type DamagedFile,
   FILES_LISTED_MAX,
+  type JobProgress,
   type VerificationFact,
   NOT_VERIFIED,
 } from '../../../../src/lib/reports/mirror.ts';
@@ -22,6 +29,7 @@ import { newWalk, type Progress, readProgress } from './progress.ts';
 import type { Replies } from './requests.ts';
 import { LIST_START, MISFIT, type Spot, WALK_START } from './spots.ts';
 import { PROBLEM_LENGTH_MAX } from '../../../../src/lib/reports/replica.ts';
+import { WalkMeter } from './walk-meter.ts';
 import { backOffMs } from '../../../../src/back-off.ts';
 
 export type VerifierParts = {
@@ -51,6 +59,7 @@ export class Verifier implements MirrorVerifier {
   readonly #parts: VerifierParts;
   readonly #mending = new Semaphore(1);
   #progress: Progress | null = null;
+  #meter: WalkMeter | null = null;
   /** The length of each side's list of damage, when last seen. */
   readonly #found = { writer: 0, holder: 0 };
   #hasFreshDamage = false;
@@ -69,8 +78,17 @@ export class Verifier implements MirrorVerifier {
 
   get fact(): VerificationFact {
     if (this.#progress === null) return NOT_VERIFIED;
-    const { verifiedAt, walk, mended, damaged } = this.#progress;
-    return { verifiedAt, isRunning: walk !== null, mended, damaged, problem: this.#problem };
+    const { verifiedAt, walk, mended, damaged, hasMoved } = this.#progress;
+    const progress = this.#meter?.walk === walk ? this.#meter.shown : null;
+    return {
+      verifiedAt,
+      isRunning: walk !== null,
+      mended,
+      damaged,
+      problem: this.#problem,
+      ...(hasMoved === true && { hasMoved }),
+      ...(progress && { progress }),
+    };
   }
 
   get hasWork(): boolean {
@@ -130,12 +148,20 @@ export class Verifier implements MirrorVerifier {
     return this.#mend(['holder']);
   }
 
-  async verifyCopy(scope: 'all' | 'names', withinMs: number): Promise<void> {
-    const until = performance.now() + withinMs;
+  async verifyCopy(check: HandoverCheck, onProgress?: (progress: JobProgress) => void): Promise<void> {
+    const until = performance.now() + check.withinMs;
+    const scope = check.scope === 'names' ? 'names' : 'all';
+    const skips = check.scope === 'unverified' && skipsVerified(await this.#load());
+    const meter = check.scope === 'all' ? new WalkMeter({ writer: null, holder: WALK_START }) : null;
     let step: Replies['inspect'] = { next: WALK_START, bytes: 0, found: 0 };
     while (step.next !== null && performance.now() < until) {
       const from = step.next;
-      step = await this.#parts.between((pair) => pair.holder({ do: 'inspect', from, scope, ...FAST }));
+      step = await this.#parts.between(async (pair) => {
+        const reply = await pair.holder({ do: 'inspect', from, scope, ...FAST, skipsVerified: skips });
+        await meter?.advance(pair, 'holder', reply.next);
+        return reply;
+      });
+      if (meter?.shown != null) onProgress?.(meter.shown);
     }
     if (step.found === 0) return;
     for (let attempt = 1; ; attempt += 1) {
@@ -157,10 +183,11 @@ export class Verifier implements MirrorVerifier {
   async #load(): Promise<Progress> {
     if (this.#progress !== null) return this.#progress;
     const request = { do: 'note', text: null } as const;
-    const text = await this.#parts.between(
-      async (pair) => (await pair.writer(request)) || pair.holder(request),
-    );
-    return (this.#progress ??= readProgress(text, this.#parts.copies));
+    const notes = await this.#parts.between(async (pair) => ({
+      writer: await pair.writer(request),
+      holder: await pair.holder(request),
+    }));
+    return (this.#progress ??= readProgress(notes, this.#parts.copies));
   }
 
   /** The holder gets it too, so that the list of repairs outlives a handover. */
@@ -175,12 +202,16 @@ export class Verifier implements MirrorVerifier {
   async #walkOn(progress: Progress): Promise<void> {
     const { walk } = progress;
     if (walk === null) return;
+    const meter = this.#meter?.walk === walk ? this.#meter : (this.#meter = new WalkMeter(walk));
     for (const side of SIDES) {
       const from = walk[side];
       if (from === null) continue;
-      const { next, bytes, found } = await this.#parts.between((pair) =>
-        pair[side]({ do: 'inspect', from, scope: 'all', ...(walk.isUrgent ? FAST : SLOW) }),
-      );
+      const { next, bytes, found } = await this.#parts.between(async (pair) => {
+        const [pace, walkMs] = [walk.isUrgent ? FAST : SLOW, Date.now() - walk.startedAt];
+        const reply = await pair[side]({ do: 'inspect', from, scope: 'all', ...pace, walkMs });
+        await meter.advance(pair, side, reply.next);
+        return reply;
+      });
       walk[side] = next;
       if (side === 'holder') walk.bytes += bytes;
       this.#hasFreshDamage ||= found > this.#found[side];
@@ -190,6 +221,7 @@ export class Verifier implements MirrorVerifier {
     if (isOver || this.#isMendDue(progress)) await this.#mend(SIDES);
     if (isOver && progress.walk === walk) {
       [progress.verifiedAt, progress.bytes, progress.walk] = [walk.startedAt, walk.bytes, null];
+      progress.hasMoved = false;
       this.#parts.log.info({ bytes: walk.bytes, damaged: progress.damaged }, 'live copy verified');
     }
     if (isOver || performance.now() - this.#savedAt > SAVE_EVERY_MS) await this.#save();
