@@ -7,6 +7,7 @@ import { FILES_ROUNDS, playFiles } from './netlab/files/play.ts';
 import { HOMELAB_ROUNDS, playHomelab } from './netlab/homelab/play.ts';
 import { findRounds } from './netlab/share-rounds.ts';
 import { Lab } from './netlab/lab.ts';
+import { playLibrary } from './netlab/library/play.ts';
 import { describeFaults, parseRound } from './netlab/mixed/plan.ts';
 import { playMixed } from './netlab/mixed/play.ts';
 import { PIS_ROUNDS, playPis } from './netlab/pis/play.ts';
@@ -45,6 +46,9 @@ import { playYear } from './netlab/year/play.ts';
  * With `--docker`, their dynos run in containers, which requires Docker with the stack. With `--fast`, the cluster
  * has `failover=fast`. With `--owner`, or a name such as `agent:all/worried`, a person types commands during the fault.
  *
+ * `npm run netlab -- library --files N --hosts 1|2` takes a photo library through nights, a reboot and a fire. It
+ * requires Python, curl and restic, and with `--docker` also Docker with the stack.
+ *
  * `npm run netlab -- year --seed S` plays 66 everyday events, and `year-docker` a few of them with containers.
  * `npm run netlab -- year reboot:pc@30 switch@90` plays the named events. Both require Python, curl and PostgreSQL.
  * `year-busy` plays only the six events that make hosts busy. Those also require cgroups, bindfs and restic.
@@ -73,7 +77,8 @@ const { values, positionals } = parseArgs({
   options: {
     rounds: { type: 'string', default: '10' },
     seed: { type: 'string', default: `${Date.now() % 100_000}` },
-    hosts: { type: 'string', default: '3' },
+    hosts: { type: 'string' },
+    files: { type: 'string', default: '1000000' },
     owner: { type: 'boolean', default: false },
     labs: { type: 'string', default: '1' },
     minutes: { type: 'string' },
@@ -88,11 +93,15 @@ const { values, positionals } = parseArgs({
 
 const named = positionals.filter((name) => Object.hasOwn(ROUNDS, name));
 const isMixed = positionals[0] === 'mixed';
+const isLibrary = positionals[0] === 'library';
+const hostCount = Number(values.hosts ?? (isLibrary ? 2 : 3));
 const isYear = ['year', 'year-busy', 'year-docker'].includes(positionals[0] ?? '');
 const kinds: readonly string[] | undefined =
   values.kinds?.split(',') ?? (positionals[0] === 'year-busy' ? ONLY_BUSY : undefined);
 const unknown = unknownNames();
-const badCount = (['labs', 'events'] as const).find((flag) => !/^[1-9]\d*$/.test(values[flag] ?? '1'));
+const badCount = (['labs', 'events', 'files'] as const).find(
+  (flag) => !/^[1-9]\d*$/.test(values[flag] ?? '1'),
+);
 if (values.list) {
   for (const [name, { about }] of Object.entries(ROUNDS))
     process.stdout.write(`${name.padEnd(24)} ${about}\n`);
@@ -104,7 +113,7 @@ if (values.list) {
   process.exitCode = 2;
 } else if (unknown.length > 0) {
   process.stderr.write(
-    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}, pg, redis, files, homelab, pis, sites, patches, mixed, year, year-busy, year-docker. See --list\n`,
+    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}, pg, redis, files, homelab, pis, sites, patches, library, mixed, year, year-busy, year-docker. See --list\n`,
   );
   process.exitCode = 2;
 } else if (badCount !== undefined) {
@@ -113,9 +122,21 @@ if (values.list) {
 } else if (!(Number(values.minutes ?? 1) > 0)) {
   process.stderr.write(`Expected a positive number for --minutes, got "${values.minutes}"\n`);
   process.exitCode = 2;
+} else if (isLibrary && hostCount !== 1 && hostCount !== 2) {
+  process.stderr.write(`Expected 1 or 2 for --hosts, got "${values.hosts}"\n`);
+  process.exitCode = 2;
 } else if (process.getuid?.() !== 0) {
   process.stderr.write('The lab requires root to create network namespaces\n');
   process.exitCode = 2;
+} else if (isLibrary) {
+  enterPrivateMounts();
+  const options = {
+    files: Number(values.files),
+    hosts: hostCount,
+    hasDocker: values.docker,
+    logs: values.logs,
+  };
+  process.exitCode = (await playLibrary(options)) ? 0 : 1;
 } else if (isYear) {
   enterPrivateMounts();
   const options = {
@@ -143,7 +164,7 @@ if (values.list) {
     logs: values.logs,
     hasDocker: values.docker,
     pace: values.fast ? 'fast' : 'patient',
-    hosts: Number(values.hosts),
+    hosts: hostCount,
     hasOwner: values.owner,
   } as const;
   process.exitCode = (await playMixed(rounds, options)) === 0 ? 0 : 1;
@@ -155,6 +176,7 @@ if (values.list) {
 
 function unknownNames(): readonly string[] {
   const rest = positionals.slice(1);
+  if (isLibrary) return rest;
   if (isMixed) return rest.filter((name) => parseRound(name) === null);
   if (isYear)
     return [
@@ -186,8 +208,8 @@ async function playNamedData(): Promise<number> {
 
 async function play(): Promise<number> {
   const seed = Number(values.seed);
-  process.stdout.write(`Seed ${seed}, ${values.hosts} hosts\n`);
-  await using lab = await Lab.open({ hosts: Number(values.hosts), seed });
+  process.stdout.write(`Seed ${seed}, ${hostCount} hosts\n`);
+  await using lab = await Lab.open({ hosts: hostCount, seed });
   const names = named.length > 0 ? named : drawNames(lab, Number(values.rounds));
   let failed = 0;
   for (const name of names) if (!(await playRound(lab, name, ROUNDS[name] as Round))) failed += 1;

@@ -43,6 +43,11 @@ export class LabDisk implements AsyncDisposable {
     await this.#mount();
   }
 
+  /** Makes the loop device read and write its image directly. It lasts until the next mount. */
+  async bypassCache(): Promise<void> {
+    must(await run('losetup', ['--direct-io=on', `/dev/${this.#device}`]));
+  }
+
   /** Uses up every free block. */
   async fill(): Promise<void> {
     const ballast = this.#inside('ballast');
@@ -174,7 +179,7 @@ export class LabDisk implements AsyncDisposable {
       // A detached device stays until its last user has gone. One shell does both, in case the lab is killed.
       const stacked = `lower=$(losetup --find --show "$0"); trap 'losetup --detach "$lower"' EXIT; mount "$lower" "$@"`;
       must(await run('setsid', ['--wait', 'sh', '-ec', stacked, this.#image, this.#at, ...mount]));
-      must(await run('losetup', ['--direct-io=on', `/dev/${this.#device}`]));
+      await this.bypassCache();
     } else must(await run('mount', [...mount, this.#image, this.#at]));
     await chmod(this.#at, 0o700);
   }

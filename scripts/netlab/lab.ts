@@ -7,6 +7,7 @@ import { Askers } from './askers.ts';
 import { allAlive, settle } from './check.ts';
 import { LabHost } from './host.ts';
 import { disposeOnInterrupt, sweepAfterExit } from './interrupt.ts';
+import { LargeDisks } from './library/disks.ts';
 import { LabNas } from './nas.ts';
 import { LabNetwork } from './network.ts';
 import { APP_SOURCE, LEDGER_APP, WEB_APP, Writers } from './writers.ts';
@@ -139,6 +140,7 @@ export class Lab implements AsyncDisposable {
     for (const { cgroups } of this.hosts) await cgroups[Symbol.asyncDispose]();
     for (const { engine } of this.hosts) await engine?.removeCgroups();
     for (const { disk } of this.hosts) await disk[Symbol.asyncDispose]();
+    await new LargeDisks(this.dir)[Symbol.asyncDispose]();
     await this.network[Symbol.asyncDispose]();
     rmSync(this.dir, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 });
     this.#onInterrupt[Symbol.dispose]();

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { killHost } from '../lib/host-processes.ts';
 import { LabCgroups } from './cgroups.ts';
 import { LabDisk } from './disk.ts';
+import { LargeDisks } from './library/disks.ts';
 import { LabNas } from './nas.ts';
 
 /** Removes the processes, cgroups, disks and folder of a lab whose program has ended without doing so. */
@@ -15,4 +16,5 @@ await new LabNas(lab)[Symbol.asyncDispose]();
 for (const folder of folders) killHost(folder);
 for (const folder of folders) await new LabCgroups(folder)[Symbol.asyncDispose]();
 for (const disk of disks) await disk[Symbol.asyncDispose]();
+await new LargeDisks(lab)[Symbol.asyncDispose]();
 rmSync(lab, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 });

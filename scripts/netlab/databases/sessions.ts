@@ -4,7 +4,7 @@ import { notesSession } from '../files/notes-session.ts';
 import { appSession } from '../mixed/app-session.ts';
 
 /** `notes` is the app of the `files` rounds. `app` is any store behind an app of the `mixed` rounds. */
-export type Store = Engine | 'notes' | 'app';
+export type Store = Engine | 'notes' | 'visits' | 'app';
 
 /** Makes a copy over a slow link last long enough to be interrupted. An empty PostgreSQL is larger than this. */
 const BALLAST_BYTES = 4 * 1024 ** 2;
@@ -24,6 +24,7 @@ export const SESSIONS: Readonly<Record<Store, (url: string) => Promise<Session>>
   postgresql,
   redis,
   notes: async (url) => notesSession(url),
+  visits: async (url) => notesSession(url, '/visit'),
   app: async (url) => appSession(url),
 };
 

@@ -6,8 +6,8 @@ export const APP = 'notes';
 /** Each host's own router, from inside its namespace. */
 export const ROUTER = 'http://127.0.0.1:8001';
 
-/** A client of the app in `app/`. Like a browser tab, it keeps an event stream open while it writes. */
-export function notesSession(url: string): Session {
+/** A client of the app in `app/`. Like a browser tab, it keeps an event stream open while it writes. A visit writes nothing. */
+export function notesSession(url: string, action: '/note' | '/visit' = '/note'): Session {
   let events: ClientRequest | null = null;
   const ask = async <T>(path: string, ...args: readonly string[]): Promise<T> => {
     const { status, body } = await appRequest(url, APP, path, { method: 'POST', body: JSON.stringify(args) });
@@ -22,7 +22,7 @@ export function notesSession(url: string): Session {
       events ??= get(url, { headers: { host: `${APP}.localhost` } })
         .on('error', () => {})
         .on('close', () => (events = null));
-      return ask<string>('/note', id);
+      return ask<string>(action, id);
     },
     destroy: () => void events?.destroy(),
   };

@@ -31,7 +31,7 @@ def watch_pauses(seconds):
     return pauses
 
 
-ACTIONS = {'/note': add_note, '/accounts': store.add_accounts, '/files': store.swap_files, '/check': store.check, '/ids': store.ids}
+ACTIONS = {'/note': add_note, '/visit': lambda *_: PROCESS, '/accounts': store.add_accounts, '/files': store.swap_files, '/check': store.check, '/ids': store.ids}
 
 
 class Handler(BaseHTTPRequestHandler):

@@ -1,0 +1,153 @@
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { digits } from '../../bench/stats.ts';
+import { seconds } from '../databases/verdict.ts';
+import { APP_SOURCE } from '../files/folders.ts';
+import { print } from '../share-rounds.ts';
+import { burn, cutPower, finishRestore, mustBeRestored, restoreSmallApp, SMALL_APP } from './fire.ts';
+import { JOB_MS, LibraryLab, type Cost, type LibraryOptions } from './library-lab.ts';
+import { bytesOf, tagPhoto } from './photos.ts';
+
+type Step = {
+  readonly name: string;
+  readonly run: (library: LibraryLab) => Promise<unknown>;
+  /** Is not measured. */
+  readonly prepare?: (library: LibraryLab) => Promise<unknown>;
+  /** It may read and write the whole library. Later steps need it, so its failure ends the lab. */
+  readonly isFull?: true;
+  readonly needsCopy?: true;
+};
+
+/**
+ * What any other step may read, and may write: a share of the bytes, some more for each name, and a fixed amount for the
+ * changes. For each name, restic reads its index and its cached folders, and a live copy its own index.
+ */
+const LIMIT = { share: 0.02, perName: 1_000, fixed: 100e6 } as const;
+const WRITE_MS = 400;
+const TAG_MS = 200;
+
+const STEPS: readonly Step[] = [
+  { name: 'the first backup', isFull: true, run: (library) => library.firstBackup() },
+  { name: 'a search for a deleted file', run: findDeleted },
+  { name: 'the first copy, verified', isFull: true, needsCopy: true, run: (library) => library.addHost() },
+  {
+    name: 'the first backup from the copy',
+    isFull: true,
+    needsCopy: true,
+    run: (library) => library.night(),
+  },
+  { name: 'a night with a tagger', run: nightWithTagger },
+  { name: 'a night with SQLite and uploads', run: busyNight },
+  { name: 'an update with a restore point', run: update },
+  { name: 'a reboot and the return home', run: (library) => library.reboot() },
+  { name: "a night without the copy's host", needsCopy: true, run: nightWithoutCopy },
+  { name: 'a night without changes', run: (library) => library.night() },
+  { name: 'a fire, until the small app serves', isFull: true, prepare: burn, run: restoreSmallApp },
+  { name: 'the restore after a power cut', isFull: true, prepare: cutPower, run: finishRestore },
+];
+
+/** Takes a large library through ordinary events, and restores it after a fire. Returns whether all went well. */
+export async function playLibrary(
+  options: LibraryOptions & { readonly logs: string | undefined },
+): Promise<boolean> {
+  const began = performance.now();
+  await using library = await LibraryLab.furnish(options);
+  using logs = new DisposableStack();
+  logs.defer(() => options.logs !== undefined && library.saveOwnLogs(options.logs));
+  await library.deploy({ files: 20, databaseBytes: 1e5, isTied: false }, SMALL_APP);
+  const { count, videos } = library.photos;
+  const limit = bytesOf(library.photos) * LIMIT.share + count * LIMIT.perName + LIMIT.fixed;
+  const about = `${count.toLocaleString('en')} photos and ${videos} videos, ${mb(bytesOf(library.photos))}`;
+  print(
+    true,
+    `${about}, set up in ${seconds(performance.now() - began)}. An event may read or write ${mb(limit)}`,
+    [],
+  );
+  let isOk = true;
+  for (const step of STEPS.filter(({ needsCopy }) => !needsCopy || options.hosts > 1)) {
+    try {
+      await step.prepare?.(library);
+      const cost = await library.measure(() => step.run(library));
+      const isOver = !step.isFull && Math.max(cost.readBytes, cost.writtenBytes) > limit;
+      const notes = [...library.remarks.splice(0), ...(isOver ? [`That is more than ${mb(limit)}`] : [])];
+      isOk = print(!isOver, `${step.name}: ${describe(cost, step)}`, notes) && isOk;
+    } catch (error) {
+      isOk = print(false, step.name, [String(error)]);
+      if (step.isFull) return false;
+    }
+  }
+  const problems = await mustBeRestored(library).then(
+    () => [],
+    (error: unknown) => [String(error)],
+  );
+  const end = `every name and byte is restored; the lab took ${seconds(performance.now() - began)}`;
+  return print(problems.length === 0, end, problems) && isOk;
+}
+
+async function findDeleted(library: LibraryLab): Promise<void> {
+  const videos = library.photos.videos - 1;
+  const path = `library/videos/${videos}.mp4`;
+  rmSync(join(await library.folder(), path));
+  library.photos = { ...library.photos, videos };
+  const files = await library.find(path);
+  if (!files.some(({ name, state }) => name === path && state === 'missing'))
+    throw new Error(`Expected "${path}" as missing, got ${JSON.stringify(files)}`);
+}
+
+async function nightWithTagger(library: LibraryLab): Promise<void> {
+  const top = join(await library.folder(), 'library');
+  const tagNext = (): void => {
+    const { tagged, count } = library.photos;
+    if (tagged === count) return;
+    tagPhoto(top, tagged);
+    library.photos = { ...library.photos, tagged: tagged + 1 };
+  };
+  using tagger = new DisposableStack();
+  tagger.use(setInterval(tagNext, TAG_MS));
+  await library.night();
+  library.remark(`${library.photos.tagged} photos were edited`);
+}
+
+async function busyNight(library: LibraryLab): Promise<void> {
+  using writers = new DisposableStack();
+  writers.use(library.startWriters(WRITE_MS));
+  await library.written();
+  await library.night();
+  library.remark(`${library.clients.acks().length} commits, a fifth of them with an upload`);
+}
+
+async function update(library: LibraryLab): Promise<void> {
+  await library.kith('updates:backup');
+  await library.kith('builds:create', '--source', APP_SOURCE);
+  await library.kith('ps:wait');
+}
+
+async function nightWithoutCopy(library: LibraryLab): Promise<void> {
+  const holder = library.lab.host(1);
+  await library.shutDown(holder);
+  try {
+    await library.night();
+  } finally {
+    await holder.start();
+  }
+  await library.ready(JOB_MS);
+}
+
+function describe(
+  { ms, cpuMs, readBytes, writtenBytes, pauseMs, peakBytes }: Cost,
+  { prepare }: Step,
+): string {
+  return [
+    seconds(ms),
+    `CPU ${seconds(cpuMs)}`,
+    `read ${mb(readBytes)}`,
+    `wrote ${mb(writtenBytes)}`,
+    // After the fire, the app is down until the restore ends.
+    ...(prepare === undefined ? [`pause ${seconds(pauseMs)}`] : []),
+    `memory ${mb(peakBytes)}`,
+  ].join(', ');
+}
+
+function mb(bytes: number): string {
+  return `${digits(bytes / 1e6)} MB`;
+}
