@@ -6,6 +6,7 @@ import { benchFailover } from './bench/failover.ts';
 import { benchFailoverSilent } from './bench/failover-silent.ts';
 import { benchHome } from './bench/home/home.ts';
 import { benchIdle } from './bench/idle.ts';
+import { benchLibrary, type LibrarySizes } from './bench/library/library.ts';
 import { watchOtherWork, whyNotQuiet } from './bench/other-work.ts';
 import { benchPorts } from './bench/ports.ts';
 import { benchBodies } from './bench/router/bodies/bodies.ts';
@@ -27,14 +28,16 @@ import { machineLine, writeFinding, type Finding } from './bench/report.ts';
 import { benchWake } from './bench/wake.ts';
 import { benchScaleLedger } from './bench/scale/ledger.ts';
 import { benchScaleSearch } from './bench/scale/search.ts';
+import { enterPrivateMounts } from './netlab/private-mounts.ts';
 
-type Options = { readonly quick: boolean; readonly large: boolean };
+type Options = LibrarySizes & { readonly large: boolean };
 
 /**
  * `npm run bench` runs all benchmarks, prints their results, and updates those that a page shows.
  * `npm run bench -- NAME...` selects benchmarks.
  * `--quick` is a smoke test: it takes a few samples and writes nothing. `--large` gives `survive-files` ten times the
  * data, and also writes nothing. Nor does a run on a busy computer, which ends with the exit code 1.
+ * `--files N,N` and `--repeats N` set the sizes and the samples of `library`.
  */
 const BENCHES: Readonly<Record<string, (options: Options) => Promise<Finding>>> = {
   home: benchHome,
@@ -49,6 +52,7 @@ const BENCHES: Readonly<Record<string, (options: Options) => Promise<Finding>>> 
   'survive-commits': benchSurviveCommits,
   'survive-volume': benchSurviveVolume,
   'survive-files': benchSurviveFiles,
+  library: benchLibrary,
   deploy: benchDeploy,
   'second-push': benchSecondPush,
   dashboard: benchDashboard,
@@ -67,7 +71,12 @@ const BENCHES: Readonly<Record<string, (options: Options) => Promise<Finding>>> 
 };
 
 const { values, positionals } = parseArgs({
-  options: { quick: { type: 'boolean', default: false }, large: { type: 'boolean', default: false } },
+  options: {
+    quick: { type: 'boolean', default: false },
+    large: { type: 'boolean', default: false },
+    files: { type: 'string' },
+    repeats: { type: 'string' },
+  },
   allowPositionals: true,
 });
 /** `scale` stands for all benchmarks named `scale-…`, and `survive` likewise. */
@@ -83,6 +92,12 @@ if (unknown.length > 0) {
   );
   process.exit(2);
 }
+if (!/^[1-9]\d*(,[1-9]\d*)*$/.test(values.files ?? '1') || !/^[1-9]\d*$/.test(values.repeats ?? '1')) {
+  process.stderr.write('Expected positive numbers, as in --files 20000,200000 --repeats 3\n');
+  process.exit(2);
+}
+// Its disks must end with this program, even if that is killed.
+if (process.getuid?.() === 0 && (positionals.length === 0 || names.includes('library'))) enterPrivateMounts();
 for (const [name, bench] of Object.entries(BENCHES)) {
   if (positionals.length > 0 && !names.includes(name)) continue;
   process.stdout.write(`\n== ${name}\n`);

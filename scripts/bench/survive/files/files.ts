@@ -3,16 +3,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FilesLab, type Contents } from '../../../netlab/files/files-lab.ts';
 import type { Finding } from '../../report.ts';
-import { measureBackups } from './backups.ts';
+import { measureBackup } from './backups.ts';
 import { measurePlanned, measurePowerCuts } from './events.ts';
 import type { Figure } from './figure.ts';
 import { measureIdle, measureRounds, startCopy } from './rounds.ts';
 
-const USUAL = { files: 10_000, databaseBytes: 200e6, backupBytes: 2e9, watchMs: 60_000, cuts: 3 };
-const LARGE = { files: 100_000, databaseBytes: 2e9, backupBytes: 4e9, watchMs: 180_000, cuts: 1 };
-const QUICK = { files: 1_000, databaseBytes: 20e6, backupBytes: 200e6, watchMs: 20_000, cuts: 1 };
+const USUAL = { files: 10_000, databaseBytes: 200e6, watchMs: 60_000, cuts: 3 };
+const LARGE = { files: 100_000, databaseBytes: 2e9, watchMs: 180_000, cuts: 1 };
+const QUICK = { files: 1_000, databaseBytes: 20e6, watchMs: 20_000, cuts: 1 };
 
-/** Measures a live copy of SQLite and files under steady writes: its cost, moves, power cuts, and then backups. */
+/** Measures a live copy of SQLite and files under steady writes: its cost, moves, power cuts, and then a backup. */
 export async function benchSurviveFiles(options: {
   readonly quick: boolean;
   readonly large: boolean;
@@ -36,7 +36,7 @@ export async function benchSurviveFiles(options: {
     add(await measurePlanned(files));
     add(await measurePowerCuts(files, size.cuts));
     writers[Symbol.dispose]();
-    add(await measureBackups(files, size));
+    add(await measureBackup(files));
   } catch (cause) {
     const folder = mkdtempSync(join(tmpdir(), 'kith-survive-files-'));
     await files.saveLogs(folder);
