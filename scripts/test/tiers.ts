@@ -58,7 +58,7 @@ const CI = [
   'sim/{fallbacks,last-word,long-starts,owner,policy,published-ports,registry,seeds,sim,slug-waits,stalled-agents,stalls,upgrade-steps,upgrades}',
   'sites/apps/follow-orders',
   'hosts/snapshots/snapshots',
-  'data/volume-snapshots/{contract,read-in-use}',
+  'data/volume-snapshots/{contract,read-in-use,with-restic}',
   'hosts/store/{damage,store}',
   // These check more as root.
   'data/files/disk',

@@ -1,7 +1,8 @@
 import type { PeerId, VolumeId } from '../ids.ts';
+import type { UnsettledFiles } from '../ledger/backups/backup-types.ts';
 import type { VolumeRef } from './volumes.ts';
 
-/** A folder with one instant of a volume. No dyno can change its names or links. */
+/** A folder with one instant of a volume. What a reader finds in it counts only once `read` has returned. */
 export type StillTree = {
   /** The same for each reading of a volume on one peer. */
   readonly folder: string;
@@ -9,16 +10,24 @@ export type StillTree = {
   readonly at: number;
   /** Every file that changed after the tree of `since` differs from it in inode, size or mtime. Otherwise compare ctime too. */
   readonly ignoresCtime?: boolean;
+  /** Some of its folders, or `folder` itself, are symbolic links to follow. This has one path in each, as `/a/b` in latin1. */
+  readonly inPlace?: readonly string[];
+  /** The size of its files, if that is known. */
+  readonly bytes?: number;
   readonly signal: AbortSignal;
 };
 
 export type StillReading<T> = {
-  /** The `at` of the tree with which `work` compares this one. */
-  readonly since?: number | null;
+  /** The `at` of the tree with which the next `work` compares its own. That may be the tree of the `work` before. */
+  readonly since: () => number | null;
   readonly work: (tree: StillTree) => Promise<T>;
-  readonly discard: (result: T) => Promise<void>;
+  /** How many regular files the work has found. */
+  readonly filesIn?: (result: T) => number;
   readonly signal: AbortSignal;
 };
+
+/** `unsettled` has the files that the result may not show as they were at the instant. */
+export type StillResult<T> = { readonly result: T; readonly unsettled?: UnsettledFiles | undefined };
 
 /** Relative to the reading of the databases. */
 export type WatchPhase = 'before' | 'during' | 'after';
@@ -34,8 +43,8 @@ export interface FileWatch extends AsyncDisposable {
 export interface StillTrees {
   /** The peer on which to call `read`: the holder of a current mirror, or else the writer. */
   readerOf(ref: VolumeRef): PeerId;
-  /** If a file moved under `work`, passes its result to `discard` and runs it again on a new instant, a few times at most. */
-  read<T>(ref: VolumeRef, reading: StillReading<T>): Promise<T>;
+  /** If files changed under `work`, runs it again on a new instant, a few times at most. */
+  read<T>(ref: VolumeRef, reading: StillReading<T>): Promise<StillResult<T>>;
   /** Call it on the writer of these volumes. */
   watch(refs: readonly VolumeRef[], signal: AbortSignal): Promise<FileWatch>;
 }

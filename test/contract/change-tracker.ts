@@ -11,7 +11,8 @@ export type Moments<T> = {
   readonly onFreeze: () => void;
   /** Returns whether the freeze held until now. */
   readonly onThaw: () => boolean;
-  readonly read: (copy: string) => T;
+  /** See `StillTree.inPlace`. */
+  readonly read: (copy: string, inPlace?: readonly string[]) => T;
 };
 
 /** Follows the changes of an empty volume at `folder`, until the test ends. */
@@ -125,9 +126,9 @@ async function expectInstant(tracker: ChangeTracker, moment: Moment, change: () 
       frozen = contentsOf(tracker.folder);
     },
     onThaw: () => !changeIf('in a freeze that broke'),
-    read(copy) {
+    read(copy, inPlace) {
       changeIf('while the copy is read');
-      return contentsOf(copy);
+      return contentsOf(copy, inPlace);
     },
   });
   expect(isDue).toBe(false);
@@ -135,8 +136,8 @@ async function expectInstant(tracker: ChangeTracker, moment: Moment, change: () 
 }
 
 /** Only the names of a regular file must share an inode in the copy. */
-function contentsOf(folder: string) {
-  return treeOf(folder, (stat) => stat.isFile());
+function contentsOf(folder: string, inPlace?: readonly string[]) {
+  return treeOf(folder, (stat) => stat.isFile(), inPlace);
 }
 
 function sh({ folder }: ChangeTracker, script: string) {

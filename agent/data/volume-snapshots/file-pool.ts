@@ -1,15 +1,12 @@
-import { linkSync, lstatSync, unlinkSync, type BigIntStats } from 'node:fs';
+import { linkSync, lstatSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { planStaging, TICK_MS_MAX } from '../../../src/data/backups/staging.ts';
 import { pathIn } from '../lib/volume-files/handles.ts';
 import { unless } from '../../lib/files/system-calls.ts';
 import { statOf } from '../lib/volume-files/inodes.ts';
 import type { Tables } from '../lib/volume-files/tables.ts';
 import type { FileCopier } from './file-copier.ts';
-import { idOf, readMeta, stampOf, type Inode } from './inodes.ts';
-
-/** Several ticks of the kernel's clock. */
-const SETTLED_MS = 100;
+import { idOf, isUnsettled, readMeta, stampOf, type Inode } from './inodes.ts';
+import type { StagedFiles } from './staged-files.ts';
 
 export type FileRow = {
   readonly id: string;
@@ -30,32 +27,26 @@ type Parts = {
   readonly dir: string;
   readonly tables: Tables;
   readonly copier: FileCopier;
-  readonly attempt: number;
-  /** Files that spoiled an earlier attempt. */
-  readonly restless: ReadonlySet<string>;
+  readonly staged: StagedFiles;
 };
 
-/** A folder with a hard link or a staged copy of each file, named by its id. Renames in the volume cost nothing here. */
+/** A folder with a hard link or a staged copy of each file in a busy folder, named by its id. Renames in the volume cost nothing here. */
 export class FilePool {
-  readonly mapped = new Set<bigint>();
   readonly #parts: Parts;
-  /** What copies that are only a precaution may still take. */
-  #spareBytes: number;
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    this.#spareBytes = parts.copier.roomBytes() / 4;
   }
 
   update(folder: number, name: string, file: Inode): void {
     const { id, stats } = file;
-    const { tables } = this.#parts;
+    const { tables, staged } = this.#parts;
     const row = tables.get<FileRow>('SELECT * FROM files WHERE id = ?', id);
     if (row === undefined) {
-      if (this.#mayChange(file) || !this.#link(folder, name, file)) this.#stage(file, true);
+      if (staged.includes(stats) || !this.#link(folder, name, file)) this.#stage(file, true);
       return;
     }
-    const isSame = row.stamp === stampOf(stats) && row.isWritten === 0 && !this.mapped.has(stats.ino);
+    const isSame = row.stamp === stampOf(stats) && row.isWritten === 0 && !staged.mapped.has(stats.ino);
     if (isSame && row.ctime === String(stats.ctimeNs)) return;
     if (row.meta !== null) this.#stage(file, false);
     else if (!isSame) this.replaceLink(file);
@@ -68,22 +59,6 @@ export class FilePool {
     const stats = statOf(file.handle);
     this.#stage({ ...file, stats }, true);
     return stats.ctimeNs;
-  }
-
-  takeSpare({ blocks }: BigIntStats): boolean {
-    const bytes = Number(blocks) * 512;
-    if (bytes > this.#spareBytes) return false;
-    this.#spareBytes -= bytes;
-    return true;
-  }
-
-  #mayChange({ id, stats }: Inode): boolean {
-    if (this.mapped.has(stats.ino) || this.#parts.restless.has(id)) return true;
-    const { size, mtimeMs, birthtimeMs } = stats;
-    const lifeMs = birthtimeMs === 0n ? 0 : Number(mtimeMs - birthtimeMs);
-    const history = { bytes: Number(size), restMs: Date.now() - Number(mtimeMs), lifeMs };
-    const plan = planStaging(history, this.#parts.attempt);
-    return plan === 'always' || (plan === 'if-room' && this.takeSpare(stats));
   }
 
   #link(folder: number, name: string, { id, stats }: Inode): boolean {
@@ -104,10 +79,9 @@ export class FilePool {
   #stage(file: Inode, isNew: boolean): void {
     const { dir, copier, tables } = this.#parts;
     const { id, stats } = file;
-    const settledMs = stats.ctimeNs % 1_000_000_000n === 0n ? TICK_MS_MAX : SETTLED_MS;
-    const isUnsettled = Math.abs(Date.now() - Number(stats.ctimeMs)) < settledMs;
+    const isWritten = isUnsettled(stats);
     copier.copy(file, join(dir, id), isNew);
     const sql = 'REPLACE INTO files (id, stamp, ctime, meta, isWritten) VALUES (?, ?, ?, ?, ?)';
-    tables.run(sql, id, stampOf(stats), String(stats.ctimeNs), readMeta(file), Number(isUnsettled));
+    tables.run(sql, id, stampOf(stats), String(stats.ctimeNs), readMeta(file), Number(isWritten));
   }
 }

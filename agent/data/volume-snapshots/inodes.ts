@@ -7,7 +7,11 @@ import {
   statOf,
   writeAttributes,
 } from '../lib/volume-files/inodes.ts';
+import { TICK_MS_MAX } from '../../../src/data/backups/staging.ts';
 import { unless } from '../../lib/files/system-calls.ts';
+
+/** Several ticks of the kernel's clock. */
+const SETTLED_MS = 100;
 
 /** `stats` are from when it was opened. */
 export type Inode = Disposable & {
@@ -39,6 +43,13 @@ export function idOf({ dev, ino }: Pick<BigIntStats, 'dev' | 'ino'>): string {
 /** Omits ctime, which also changes when a file gains or loses a name. */
 export function stampOf({ size, mtimeNs, mode, uid, gid }: BigIntStats): string {
   return [size, mtimeNs, mode, uid, gid].join();
+}
+
+/** Whether another change could leave the ctime as it is. */
+export function isUnsettled({ ctimeNs, ctimeMs }: BigIntStats): boolean {
+  return (
+    Math.abs(Date.now() - Number(ctimeMs)) < (ctimeNs % 1_000_000_000n === 0n ? TICK_MS_MAX : SETTLED_MS)
+  );
 }
 
 /** The JSON of a `Meta`. */

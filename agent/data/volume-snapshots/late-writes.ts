@@ -5,7 +5,7 @@ import type { Tables } from '../lib/volume-files/tables.ts';
 const MOVING = '';
 
 /**
- * Finds the files that were written since the last pass. An event has only a name, and `entries` must keep the names of
+ * Finds the files that were written, and the folders that were renamed, since the last pass. An event has only a name, and `entries` must keep the names of
  * the instant, so this follows later renames. It misses writes through a new hard link, and in a new folder.
  */
 export class LateWrites {
@@ -16,6 +16,9 @@ export class LateWrites {
   }
 
   note(folder: string, { mask, name, cookie }: InotifyEvent): void {
+    const isMovedFolder = (mask & IN.MOVED_FROM) !== 0 && (mask & IN.IS_FOLDER) !== 0;
+    const changed = isMovedFolder || mask & IN.MODIFY ? this.#idAt(folder, name) : null;
+    if (changed !== null) this.#tables.run('INSERT OR IGNORE INTO late_writes VALUES (?)', changed);
     if (mask & IN.MOVED_FROM) this.#name(MOVING, `${cookie}`, this.#idAt(folder, name));
     if (mask & IN.MOVED_TO) {
       this.#name(folder, name, this.#idAt(MOVING, `${cookie}`));
@@ -23,8 +26,6 @@ export class LateWrites {
     }
     // A deleted file keeps its name until another takes it, because a program may still have it open.
     if (mask & IN.CREATE) this.#name(folder, name, null);
-    const written = mask & IN.MODIFY ? this.#idAt(folder, name) : null;
-    if (written !== null) this.#tables.run('INSERT OR IGNORE INTO late_writes VALUES (?)', written);
   }
 
   has(id: string): boolean {

@@ -6,12 +6,16 @@ import { messageOf, PlatformError } from '../../../src/errors.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
 import { openRoot } from '../lib/volume-files/handles.ts';
 import { Tables } from '../lib/volume-files/tables.ts';
+import { unless } from '../../lib/files/system-calls.ts';
+import { AttemptFindings } from './attempt-findings.ts';
 import { FileCopier } from './file-copier.ts';
 import { FilePool } from './file-pool.ts';
 import { LastTree } from './last-tree.ts';
 import { PrivateTree } from './private-tree.ts';
 import { POOL, type ThreadData, type TreeFailure, type TreeRequest, type TreeState } from './protocol.ts';
+import { RestingFolders } from './resting-folders.ts';
 import { SCHEMA } from './schema.ts';
+import { StagedFiles } from './staged-files.ts';
 import { VolumeFollower } from './volume-follower.ts';
 
 /** The kernel queues 16,384 events by default. */
@@ -19,9 +23,17 @@ const EVENTS_EVERY_MS = 100;
 /** Links and lists take room too. */
 const STEPS_PER_ROOM_CHECK = 1_000;
 
-type Parts = { readonly follower: VolumeFollower; readonly tree: PrivateTree };
+type Parts = {
+  readonly last: LastTree;
+  readonly resting: RestingFolders;
+  readonly follower: VolumeFollower;
+  readonly tree: PrivateTree;
+};
 
+const data = workerData as ThreadData;
 const owned = new DisposableStack();
+const findings = new AttemptFindings();
+const state = { ignoresCtime: false, inPlace: [] as readonly string[], bytes: 0, files: 0, findings };
 let parts: Parts | undefined;
 let failure: TreeFailure | undefined;
 
@@ -38,13 +50,24 @@ parentPort?.on('message', (request: TreeRequest) => {
 });
 
 function serve(request: TreeRequest): TreeState {
-  const { follower, tree } = (parts ??= open(workerData as ThreadData));
+  if (request.tag === 'pass') parts ??= survey(request.mapped, request.since);
+  if (parts === undefined) throw new Error('it has not been surveyed');
+  const { follower, tree, resting, last } = parts;
   if (request.tag === 'pass') follower.pass(request.mapped);
-  if (request.tag === 'dismantle') tree.dismantle(request.at);
-  return { ignoresCtime: request.tag === 'build' && tree.build(request.since), restless: tree.restless };
+  if (request.tag === 'build') {
+    state.ignoresCtime = tree.build(state.ignoresCtime);
+    state.inPlace = tree.restingFolders().map(({ path, meta }) => `${path}/${meta}`);
+  }
+  if (request.tag === 'dismantle') state.files = tree.dismantle();
+  if (request.tag === 'check') {
+    const root = unless(['ENOENT'], () => owned.adopt(openRoot(data.source), closeSync));
+    for (const { path } of tree.restingFolders()) state.files += resting.check(root, path);
+    last.record(request.at, resting.total.names);
+  }
+  return state;
 }
 
-function open(data: ThreadData): Parts {
+function survey(mapped: ReadonlySet<bigint>, since: number | null): Parts {
   const { source, dir, lastPath, stop } = data;
   let steps = 0;
   const mustGoOn = (): void => {
@@ -59,9 +82,15 @@ function open(data: ThreadData): Parts {
   const home = owned.adopt(openRoot(dir), closeSync);
   const tables = owned.use(new Tables(join(dir, 'tables'), SCHEMA));
   const last = owned.use(new LastTree(lastPath));
-  const pool = new FilePool({ ...data, dir: join(dir, POOL), tables, copier });
-  const follower = owned.use(new VolumeFollower({ root, tables, pool, mustGoOn }));
-  return { follower, tree: new PrivateTree({ home, tables, pool, follower, last, mustGoOn }) };
+  const staged = new StagedFiles({ ...data, roomBytes: copier.roomBytes() });
+  for (const ino of mapped) staged.mapped.add(ino);
+  const shared = { ...data, root, home, tables, last, staged, findings, mustGoOn };
+  const resting = new RestingFolders(shared);
+  state.ignoresCtime = resting.survey(since);
+  state.bytes = resting.total.bytes;
+  const pool = new FilePool({ ...shared, dir: join(dir, POOL), copier });
+  const follower = owned.use(new VolumeFollower({ ...shared, pool, resting }));
+  return { last, resting, follower, tree: new PrivateTree({ ...shared, pool, follower }) };
 }
 
 /** The first failure is final, because the tables may be incomplete after it. */

@@ -1,5 +1,6 @@
+import type { Findings, Lessons } from '../../../src/data/backups/staging.ts';
 import type { PlatformError } from '../../../src/errors.ts';
-import type { WatchPhase } from '../../../src/interfaces/still-trees.ts';
+import type { StillTree, WatchPhase } from '../../../src/interfaces/still-trees.ts';
 
 /** Folders in `TreeSetup.dir`. */
 export const [POOL, TREE] = ['pool', 'tree'] as const;
@@ -10,20 +11,25 @@ export type TreeSetup = {
   readonly dir: string;
   /** The file of `LastTree`. */
   readonly lastPath: string;
-  readonly attempt: number;
-  readonly restless: ReadonlySet<string>;
+  /** All its files belong to one database server. */
+  readonly isDatabase: boolean;
+  readonly lessons: Lessons;
 };
 
 /** `stop` is shared memory, because the thread reads no messages while it works. */
 export type ThreadData<Setup = TreeSetup> = Setup & { readonly stop: Int32Array };
 
 export type TreeRequest =
-  | { readonly tag: 'pass'; readonly mapped: ReadonlySet<bigint> }
-  | { readonly tag: 'build'; readonly since: number | null }
-  | { readonly tag: 'dismantle'; readonly at: number | null }
-  | { readonly tag: 'close' };
+  /** The first pass begins with the survey. */
+  | { readonly tag: 'pass'; readonly mapped: ReadonlySet<bigint>; readonly since: number | null }
+  | { readonly tag: 'build' | 'dismantle' | 'close' }
+  | { readonly tag: 'check'; readonly at: number };
 
-export type TreeState = { readonly ignoresCtime: boolean; readonly restless: ReadonlySet<string> };
+/** `files` counts those of the tree, once it has been checked. */
+export type TreeState = Required<Pick<StillTree, 'ignoresCtime' | 'inPlace' | 'bytes'>> & {
+  readonly files: number;
+  readonly findings: Findings;
+};
 export type TreeFailure = Pick<PlatformError, 'code' | 'message' | 'hint'>;
 
 /** With a volume's id, this names a folder in `WatchSetup.dir`, and so the root of a snapshot. */

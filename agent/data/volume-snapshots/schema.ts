@@ -11,7 +11,7 @@ CREATE INDEX entries_by_id ON entries (id);
 CREATE TABLE files (id PRIMARY KEY, stamp, ctime, firstCtime, meta, isWritten, path, seen) WITHOUT ROWID;
 CREATE INDEX staged_files ON files (id) WHERE meta IS NOT NULL;
 CREATE TABLE dirty (folder, name, PRIMARY KEY (folder, name)) WITHOUT ROWID;
-CREATE TABLE placed (path, kind, id, folder, name);
+CREATE TABLE placed (path, kind, id, folder, name, meta);
 CREATE TABLE late_names (folder, name, id, PRIMARY KEY (folder, name)) WITHOUT ROWID;
 CREATE TABLE late_writes (id PRIMARY KEY) WITHOUT ROWID;
 BEGIN

@@ -6,10 +6,16 @@ import type { PeerId, VolumeId } from '../../../src/ids.ts';
 import type { Freezer } from '../../../src/interfaces/freezer.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { MirrorEngine, Mirrors } from '../../../src/interfaces/mirrors.ts';
-import type { FileWatch, StillReading, StillTrees } from '../../../src/interfaces/still-trees.ts';
+import type {
+  FileWatch,
+  StillReading,
+  StillResult,
+  StillTrees,
+} from '../../../src/interfaces/still-trees.ts';
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
 import { mirrorOf, writerOf } from '../../../src/ledger/volumes/holders.ts';
 import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
+import { isDatabasePath } from '../../../src/lib/limits/mount-paths.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { DELETED, type WatchRequest, type WatchState } from './protocol.ts';
@@ -52,14 +58,14 @@ export class AgentStillTrees implements StillTrees {
     return backupReader(this.#parts.localPeer.peers(), this.#mustFind(ref));
   }
 
-  async read<T>(ref: VolumeRef, reading: StillReading<T>): Promise<T> {
+  async read<T>(ref: VolumeRef, reading: StillReading<T>): Promise<StillResult<T>> {
     const turn = this.#turns.get(ref.volume) ?? new Semaphore(1);
     this.#turns.set(ref.volume, turn);
     await this.#swept;
-    return await turn.run(reading.signal, () =>
+    return await turn.run(reading.signal, async () =>
       writerOf(this.#mustFind(ref)) === this.#parts.localPeer.self
-        ? this.#readOwn(ref, reading)
-        : this.#readMirror(ref, reading),
+        ? await this.#readOwn(ref, reading)
+        : { result: await this.#readMirror(ref, reading) },
     );
   }
 
@@ -83,9 +89,9 @@ export class AgentStillTrees implements StillTrees {
     };
   }
 
-  async #readOwn<T>(ref: VolumeRef, reading: StillReading<T>): Promise<T> {
+  async #readOwn<T>(ref: VolumeRef, reading: StillReading<T>): Promise<StillResult<T>> {
     const { dir, folders, freezer } = this.#parts;
-    const { id, place } = this.#mustFind(ref);
+    const { id, place, mount } = this.#mustFind(ref);
     const mustBeCurrent = (): void => {
       const volume = this.#mustFind(ref);
       if (!volume.ready || volume.place.copy !== place.copy) throw moved(volume);
@@ -95,10 +101,11 @@ export class AgentStillTrees implements StillTrees {
       dir: join(dir, id),
       lastPath: join(dir, `${id}.last`),
     };
-    return await readInUse({ ...paths, freezer, mustBeCurrent }, reading);
+    const isDatabase = isDatabasePath(mount?.path ?? '');
+    return await readInUse({ ...paths, isDatabase, freezer, mustBeCurrent }, reading);
   }
 
-  async #readMirror<T>(ref: VolumeRef, { work, signal, since = null }: StillReading<T>): Promise<T> {
+  async #readMirror<T>(ref: VolumeRef, { work, signal, since }: StillReading<T>): Promise<T> {
     const { localPeer, mirrors, mirrorEngine } = this.#parts;
     const at = Date.now();
     for (let attempt = 1; ; attempt += 1) {
@@ -111,7 +118,7 @@ export class AgentStillTrees implements StillTrees {
         await mirrors.refresh(ref, signal);
         const volume = this.#mustFind(ref);
         if (mirrorOf(volume)?.peer !== localPeer.self) throw moved(volume);
-        return await mirrorEngine.holdStill(volume.id, read, { since, at, signal });
+        return await mirrorEngine.holdStill(volume.id, read, { since: since(), at, signal });
       } catch (error) {
         if (reached.work || signal.aborted || attempt === MIRROR_ATTEMPTS) throw error;
         await mirrors.mend(ref, signal).catch(() => {

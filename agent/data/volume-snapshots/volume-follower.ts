@@ -1,26 +1,38 @@
 import { namesIn } from '../lib/volume-files/handles.ts';
 import { IN, Inotify } from '../lib/volume-files/inotify.ts';
-import { kindOf } from '../lib/volume-files/inodes.ts';
+import { type Kind, kindOf } from '../lib/volume-files/inodes.ts';
 import type { Tables } from '../lib/volume-files/tables.ts';
 import type { FilePool } from './file-pool.ts';
 import { mustOpenInode, openInode, readMeta, type Inode } from './inodes.ts';
 import { LateWrites } from './late-writes.ts';
+import type { RestingFolders } from './resting-folders.ts';
+import type { StagedFiles } from './staged-files.ts';
 
 /** In the table `dirty`, these stand for all names of a folder, and for its own metadata. No file can have them. */
 const [ALL, SELF] = ['/', ''];
 const MARK = 'INSERT OR IGNORE INTO dirty';
 
 type FolderRow = { readonly watch: number | null; readonly parent: string; readonly name: string };
+/** For a resting folder, `meta` is one name in it. */
+export type Entry = {
+  readonly folder: string;
+  readonly name: string;
+  readonly kind: Kind | 'resting';
+  readonly id: string;
+  readonly meta: string | null;
+};
 type Parts = {
   readonly root: number;
   readonly tables: Tables;
   readonly pool: FilePool;
+  readonly staged: StagedFiles;
+  readonly resting: RestingFolders;
   readonly mustGoOn: () => void;
 };
 
-/** Keeps the tables and the pool in step with a volume. After a pass during which no dyno ran, they are exact. */
+/** Keeps the tables and the pool in step with a volume's busy folders. After a pass during which no dyno ran, they are exact. */
 export class VolumeFollower implements Disposable {
-  readonly rootId: string;
+  readonly root: Entry;
   readonly lateWrites: LateWrites;
   readonly #parts: Parts;
   readonly #inotify = new Inotify();
@@ -30,8 +42,7 @@ export class VolumeFollower implements Disposable {
     this.#parts = parts;
     this.lateWrites = new LateWrites(parts.tables);
     using root = mustOpenInode(parts.root, '.');
-    this.rootId = root.id;
-    this.#noteFolder(root, '', '');
+    this.root = this.#entryOf(root, '', '', '');
   }
 
   /** Whether a write since the last pass may have gone unreported. */
@@ -40,7 +51,7 @@ export class VolumeFollower implements Disposable {
   }
 
   pass(mapped: Iterable<bigint>): void {
-    const { tables, pool } = this.#parts;
+    const { tables, staged } = this.#parts;
     this.readEvents({ areLate: false });
     this.lateWrites.clear();
     if (this.isBlind) tables.run('UPDATE files SET isWritten = 1 WHERE meta IS NOT NULL');
@@ -51,7 +62,7 @@ export class VolumeFollower implements Disposable {
       `${MARK} SELECT folder, name FROM files INDEXED BY staged_files CROSS JOIN entries USING (id) WHERE files.meta IS NOT NULL`,
     );
     for (const ino of mapped) {
-      pool.mapped.add(ino);
+      staged.mapped.add(ino);
       // The inode on any device: "." follows "-".
       tables.run(`${MARK} SELECT folder, name FROM entries WHERE id > ? AND id < ?`, `${ino}-`, `${ino}.`);
     }
@@ -81,7 +92,7 @@ export class VolumeFollower implements Disposable {
   /** Null unless the folder is where it was last seen. */
   openFolder(id: string): Inode | null {
     const way = new Map<string, string>();
-    for (let at = id; at !== this.rootId;) {
+    for (let at = id; at !== this.root.id;) {
       const row = this.#folder(at);
       if (row === undefined || way.has(at)) return null;
       way.set(at, row.name);
@@ -149,13 +160,40 @@ export class VolumeFollower implements Disposable {
       tables.run('DELETE FROM entries WHERE folder = ? AND name = ?', folder.id, name);
       return;
     }
-    if (kind === 'folder') this.#noteFolder(inode, folder.id, name);
+    if (kind === 'folder') {
+      const entry = this.#entryOf(inode, folder.id, name, `${this.#pathOf(folder.id)}/${name}`);
+      tables.run(
+        'REPLACE INTO entries VALUES (?, ?, ?, ?, ?)',
+        folder.id,
+        name,
+        entry.kind,
+        inode.id,
+        entry.meta,
+      );
+      return;
+    }
     if (kind === 'file') pool.update(folder.handle, name, inode);
     const meta = kind === 'symlink' || kind === 'fifo' ? readMeta(inode) : null;
     // Its other names get no event.
     if (meta !== null)
       tables.run('UPDATE entries SET meta = ? WHERE id = ? AND kind = ?', meta, inode.id, kind);
     tables.run('REPLACE INTO entries VALUES (?, ?, ?, ?, ?)', folder.id, name, kind, inode.id, meta);
+  }
+
+  /** Follows the folder from now on, unless it rests. */
+  #entryOf(inode: Inode, parent: string, name: string, path: string): Entry {
+    const { id } = inode;
+    const meta = this.#folder(id) === undefined ? this.#parts.resting.nameIfResting(path, inode) : null;
+    if (meta === null) this.#noteFolder(inode, parent, name);
+    return { folder: parent, name, kind: meta === null ? 'folder' : 'resting', id, meta };
+  }
+
+  /** The folder must be reachable by `openFolder`. */
+  #pathOf(id: string): string {
+    let path = '';
+    for (let row = this.#folder(id); row !== undefined && row.parent !== ''; row = this.#folder(row.parent))
+      path = `/${row.name}${path}`;
+    return path;
   }
 
   #noteFolder(folder: Inode, parent: string, name: string): void {

@@ -1,13 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
-import { type BigIntStats, closeSync, fstatSync, mkdirSync, readFileSync } from 'node:fs';
+import { type BigIntStats, closeSync, fstatSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Duplex } from 'node:stream';
 import { pino } from 'pino';
 import {
   namesIn,
+  O_PATH,
   openHandle,
   openRoot,
+  pathIn,
   pathOf,
   targetOf,
 } from '../../../agent/data/lib/volume-files/handles.ts';
@@ -134,7 +136,11 @@ export function removeTree(path: string) {
 }
 
 /** Everything that a copy must keep, by path. A second name of a file shows the first. */
-export function treeOf(folder: string, sharesInode: (stats: BigIntStats) => boolean = () => true) {
+export function treeOf(
+  folder: string,
+  sharesInode: (stats: BigIntStats) => boolean = () => true,
+  follows: readonly string[] = [],
+) {
   const tree: Record<string, string> = {};
   const firstNames = new Map<bigint, string>();
   const visit = (handle: number, path: string) => {
@@ -149,7 +155,13 @@ export function treeOf(folder: string, sharesInode: (stats: BigIntStats) => bool
       );
     if (sharesInode(stat)) firstNames.set(stat.ino, path);
     if (stat.isDirectory())
-      for (const name of [...namesIn(handle)].sort()) visit(openHandle(handle, name)!, `${path}/${name}`);
+      for (const name of [...namesIn(handle)].sort()) {
+        const isFollowed = follows.some((each) => `.${each}`.startsWith(`${path}/${name}/`));
+        visit(
+          isFollowed ? openSync(pathIn(handle, name), O_PATH) : openHandle(handle, name)!,
+          `${path}/${name}`,
+        );
+      }
     closeSync(handle);
   };
   visit(openRoot(folder), '.');

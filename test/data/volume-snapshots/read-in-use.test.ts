@@ -1,64 +1,21 @@
-import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, onTestFinished, test } from 'vitest';
-import { DynoFreezer } from '../../../agent/dynos/runtimes/freezing/dyno-freezer.ts';
 import { readMapped } from '../../../agent/dynos/runtimes/freezing/mapped-files.ts';
 import { SignalPause } from '../../../agent/dynos/runtimes/freezing/signal-pause.ts';
 import { seenOf } from '../../../agent/data/volume-snapshots/last-tree.ts';
-import { readInUse } from '../../../agent/data/volume-snapshots/read-in-use.ts';
-import type { StillReading, StillTree } from '../../../src/interfaces/still-trees.ts';
+import type { StillTree } from '../../../src/interfaces/still-trees.ts';
 import { COUNTER, expectStill, untilCounting } from '../../contract/freezer.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
-import { removeTree } from '../../../agent/lib/files/remove-tree.ts';
+import { AGE, LIST, sh, volumeWith } from './volume-in-use.ts';
 
-const AGE = 'touch -d 2020-01-01';
-const LIST = `find . -printf '%p %y %m %U %T@ %l\\n' | sort; find . -type f -size -9999k -exec cksum {} + | sort`;
-
-const sh = (cwd: string, script: string) =>
-  execFileSync('bash', ['-ec', script], { cwd, encoding: 'latin1', stdio: ['ignore', 'pipe', 'pipe'] });
-
-async function volumeWith(script: string, parent?: string) {
-  const { path } = await tempDir('kith-', parent);
-  onTestFinished(() => removeTree(path));
-  const [source, dir] = [join(path, 'volume'), join(path, 'still')];
-  mkdirSync(source);
-  sh(source, script);
-  const dynos = new DynoFreezer();
-  const beforeFreeze: string[] = [];
-  const freezer = {
-    opened: dynos.opened.bind(dynos),
-    mapped: dynos.mapped.bind(dynos),
-    freeze(folders: readonly string[], limitMs: number) {
-      for (const change of beforeFreeze.splice(0)) sh(source, change);
-      return dynos.freeze(folders, limitMs);
-    },
-  };
-  const discarded: unknown[] = [];
-  const read = <T>(work: (tree: StillTree) => T | Promise<T>, more: Partial<StillReading<T>> = {}) =>
-    readInUse<T>(
-      { source, dir, lastPath: join(path, 'last'), freezer, mustBeCurrent: () => {} },
-      {
-        work: async (tree) => await work(tree),
-        discard: async (result) => void discarded.push(result),
-        signal: new AbortController().signal,
-        ...more,
-      },
-    );
-  const run = (file: string, ...args: string[]) => {
-    const child = spawn(file, args, { cwd: source });
-    const pids = [child.pid ?? NaN];
-    onTestFinished(() => void child.kill('SIGKILL'));
-    dynos.add('dyno', [source], async () => ({
-      pausable: new SignalPause(() => pids),
-      mapped: async () => readMapped(pids) ?? [],
-    }));
-    return child;
-  };
-  return { path, source, dir, beforeFreeze, discarded, read, run, dynos };
-}
+/** Makes the volume's root a busy folder. */
+const LOG = 'echo 1 >.log';
+const CTIMES = `find . -type f -printf '%p %C@ %n\\n' | sort`;
+/** Too large to stage as a whole. */
+const LIBRARY = `truncate -s 100M film; ${AGE} film`;
 
 test('has every kind of file as it was during the freeze, and copies only those that change', async () => {
   const { source, dir, read, beforeFreeze } = await volumeWith(`
@@ -81,48 +38,125 @@ test('has every kind of file as it was during the freeze, and copies only those 
 });
 
 test('finds a change after a flood of events', async () => {
-  const { source, read, beforeFreeze } = await volumeWith('mkdir far; touch a b');
+  const { source, read, beforeFreeze } = await volumeWith('mkdir far; touch a b far/c');
   beforeFreeze.push('exec 3>a 4>b; for i in {1..60000}; do echo >&3; echo >&4; done; echo late >far/file');
   expect(await read(({ folder }) => sh(folder, LIST))).toBe(sh(source, LIST));
 });
 
-test('deleting, renaming and replacing files does not spoil a reading', async () => {
-  const { source, read, discarded } = await volumeWith(`echo 1 | tee a b c; ${AGE} *`);
+test('leaves resting folders alone, and writes nothing about them the second time', async () => {
+  const { path, source, read, attempts } = await volumeWith(
+    `mkdir -p a/b c db; echo 1 | tee a/b/photo a/photo c/photo; ${AGE} */photo a/b/photo; echo 1 >db/rows`,
+  );
+  const before = sh(source, CTIMES);
+  await read(() => expect(sh(source, CTIMES)).toBe(before));
+  expect(attempts.map(({ inPlace }) => inPlace?.map((each) => each.split('/')[1]))).toEqual([['a', 'c']]);
+  const rowsOfLibrary = () => {
+    using list = new DatabaseSync(join(path, 'last'));
+    return list.prepare("SELECT * FROM files WHERE path NOT LIKE '%db%'").all();
+  };
+  const rows = rowsOfLibrary();
+  await read(() => {}, { since: () => attempts[0]!.at });
+  expect(attempts[1]?.ignoresCtime).toBe(true);
+  expect(rowsOfLibrary()).toEqual(rows);
+  expect(sh(source, CTIMES)).toBe(before);
+});
+
+test('deleting, renaming and replacing files in a busy folder does not spoil a reading', async () => {
+  const { source, read, attempts } = await volumeWith(`echo 1 | tee a b c; ${AGE} *; ${LOG}`);
   const change = 'rm a; mv b moved; echo 2 >new; mv new c; echo 3 >>c';
   expect(await read(({ folder }) => sh(source, `${change}; cd ${folder}; cat a b c`))).toBe('1\n1\n1\n');
-  expect(discarded).toEqual([]);
+  expect(attempts).toHaveLength(1);
 });
 
-test('ends with one instant even if each attempt meets a hidden write to another file', async () => {
-  const { source, read, discarded } = await volumeWith(`printf a | tee 0 1 2 3; ${AGE} *`);
-  const write = ({ folder }: StillTree) =>
-    sh(source, `sleep 0.02; printf b >${discarded.length}; ${AGE} ${discarded.length}; cat ${folder}/*`);
-  expect(await read(write)).toBe('bbba');
-  expect(discarded).toHaveLength(3);
+test('ends with one instant even if each attempt loses a file in another resting folder', async () => {
+  const { source, read, attempts } = await volumeWith(`mkdir 1 2 3; echo 1 | tee {1,2,3}/{a,b}; ${AGE} */*`);
+  const remove = ({ folder }: StillTree) =>
+    sh(source, `rm ${attempts.length}/a; cd ${folder}; ls */* | xargs; cat ${attempts.length}/a`);
+  expect(await read(remove)).toBe('1/b 2/b 3/a 3/b\n1\n');
 });
 
-test('only changed files look changed to the next backup, even after a cancelled one and one to another target', async () => {
-  const { source, dir, read } = await volumeWith(`echo 1 | tee same sly; ${AGE} *`);
-  const look = (tree: StillTree) => {
-    const [same, sly] = ['same', 'sly'].map((name) =>
-      seenOf(statSync(join(tree.folder, name), { bigint: true })),
-    );
-    return { ...tree, same, sly };
-  };
-  const first = await read(look);
-  expect(first.ignoresCtime).toBe(false);
-  sh(source, `sleep 0.02; echo 2 >sly; ${AGE} sly`);
-  const cancel = new AbortController();
-  const cancelled = ({ signal }: StillTree) => {
-    cancel.abort(new Error('cancelled'));
-    signal.throwIfAborted();
-  };
-  await expect(read(cancelled, { since: first.at, signal: cancel.signal })).rejects.toThrow('cancelled');
-  expect(existsSync(dir)).toBe(false);
-  await read(look);
-  const second = await read(look, { since: first.at });
-  expect(second).toMatchObject({ ignoresCtime: true, same: first.same });
-  expect(second.sly).not.toBe(first.sly);
+test('discards a reading during which a link led out of the volume, however briefly', async () => {
+  const { source, read } = await volumeWith(
+    `mkdir -p a/b ../outside/b; echo secret >../outside/b/file; echo own >a/b/file; ${AGE} a/b/file; cd a; ${LOG}`,
+  );
+  const swap = ({ folder }: StillTree) =>
+    sh(source, `mv a x; ln -s ../outside a; cat ${folder}/a/b/file; rm a; mv x a`);
+  expect(await read(swap)).toBe('own\n');
+});
+
+test('links every file for a reader that does not follow the links', async () => {
+  const { read } = await volumeWith(`mkdir a; echo 1 | tee a/1 a/2; ${AGE} a/*; ${LOG}`);
+  const count = ({ folder }: StillTree) => Number(sh(folder, 'find . -type f | wc -l'));
+  expect(await read(count, { filesIn: (files) => files })).toBe(3);
+});
+
+test.each([
+  ['a small volume', '', ''],
+  ['a database in a library', `${LIBRARY}; mkdir -p pg/global; cd pg; touch global/pg_control;`, 'pg/'],
+])(
+  'ends with one instant of %s even if each attempt meets a hidden write to another file',
+  async (_, start, at) => {
+    const { source, readAll, attempts } = await volumeWith(`${start} printf a | tee 1 2 3 4; ${AGE} ?`);
+    const write = ({ folder }: StillTree) =>
+      sh(
+        source,
+        `sleep 0.02; printf b >${at}${attempts.length}; ${AGE} ${at}${attempts.length}; cat ${folder}/${at}?`,
+      );
+    expect(await readAll(write)).toEqual({ result: 'bbba', unsettled: undefined });
+  },
+);
+
+test('names the files that a tagger edits to the end, instead of copying the library', async () => {
+  const { source, readAll, attempts } = await volumeWith(`${LIBRARY}; printf a | tee é{1,2,3,4}; ${AGE} *`);
+  const { unsettled } = await readAll(({ folder }) =>
+    sh(source, `test film -ef ${folder}/film; printf b >é${attempts.length}`),
+  );
+  expect(unsettled).toEqual({ count: 1, paths: ['é3'] });
+});
+
+test.each([
+  ['resting', ''],
+  ['busy', LOG],
+])(
+  'only changed files of a %s folder look changed to the next backup, even after a cancelled one and one to another target',
+  async (_, more) => {
+    const { source, dir, read } = await volumeWith(`echo 1 | tee same sly; ${AGE} *; ${more}`);
+    const look = (tree: StillTree) => {
+      const [same, sly] = ['same', 'sly'].map((name) =>
+        seenOf(statSync(join(tree.folder, name), { bigint: true })),
+      );
+      return { ...tree, same, sly };
+    };
+    const first = await read(look);
+    const since = () => first.at;
+    expect(first.ignoresCtime).toBe(false);
+    sh(source, `sleep 0.02; echo 2 >sly; ${AGE} sly`);
+    const cancel = new AbortController();
+    const cancelled = ({ signal }: StillTree) => {
+      cancel.abort(new Error('cancelled'));
+      signal.throwIfAborted();
+    };
+    await expect(read(cancelled, { since, signal: cancel.signal })).rejects.toThrow('cancelled');
+    expect(existsSync(dir)).toBe(false);
+    await read(look);
+    const second = await read(look, { since });
+    expect(second).toMatchObject({ ignoresCtime: true, same: first.same });
+    expect(second.sly).not.toBe(first.sly);
+  },
+);
+
+test('goes on from the list of an earlier version, so that an upgrade reads nothing again', async () => {
+  const { path, source, read } = await volumeWith(`echo 1 >photo; ${AGE} photo`);
+  const stats = statSync(join(source, 'photo'), { bigint: true });
+  {
+    using list = new DatabaseSync(join(path, 'last'));
+    list.exec(`CREATE TABLE tree (at); CREATE TABLE files (path, at, seen, ctime, PRIMARY KEY (path, at)) WITHOUT ROWID;
+      INSERT INTO tree VALUES (5); INSERT INTO files VALUES ('tree/photo', 5, '${seenOf(stats)}', '${stats.ctimeNs}')`);
+  }
+  expect(await read((tree) => tree, { since: () => 5 })).toMatchObject({
+    ignoresCtime: true,
+    inPlace: ['/photo'],
+  });
 });
 
 test('copies a mapped file, however old it looks', { tags: ['python'] }, async () => {
@@ -159,7 +193,7 @@ test.each(['WAL', 'DELETE'])(
     const { path, read, run } = await volumeWith('');
     await once(run(process.execPath, join(import.meta.dirname, 'busy-app.ts'), mode).stdout, 'data');
     const copy = join(path, 'copy');
-    await read(({ folder }) => cpSync(folder, copy, { recursive: true }));
+    await read(({ folder }) => sh('/', `cp -RL ${folder} ${copy}`));
     using database = new DatabaseSync(join(copy, 'app.db'));
     expect(database.prepare('PRAGMA integrity_check').get()).toEqual({ integrity_check: 'ok' });
     const ids = database

@@ -126,7 +126,7 @@ export class ClusterSnapshots implements AsyncDisposable {
     const parts = this.#parts;
     for (const owned of volumes)
       await this.#orLeftOut(owned, async (ref) => {
-        const peer = await resticReader(parts, owned);
+        const peer = await resticReader(parts, owned, this.#schedule);
         if (peer === null) return;
         const earlier = backupRunsOf(parts.localPeer.view(), this.#schedule.id).flatMap(
           ({ file }) => file?.snapshots?.list ?? [],

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { peerRef } from '../../../../src/api/peer-names.ts';
 import { volumesOfSchedule, type AppVolume } from '../../../../src/data/backups/obstacles.ts';
 import { isServerVolume } from '../../../../src/data/backups/restic-rules.ts';
+import { isLastParent } from '../../../../src/data/backups/snapshot-parents.ts';
 import { explain } from '../../../../src/errors.ts';
 import type { PeerId } from '../../../../src/ids.ts';
 import { formatOfSchedule } from '../../../../src/ledger/backups/backup-duties.ts';
@@ -40,13 +41,21 @@ export async function resticPeer(parts: BackupParts, schedule: BackupSchedule): 
     return await unlessLacking(parts, hostOfTarget(target) ?? parts.localPeer.self);
   }
   const [owned] = volumesOfSchedule(parts.localPeer.view(), schedule);
-  return owned === undefined ? null : await resticReader(parts, owned);
+  return owned === undefined ? null : await resticReader(parts, owned, schedule);
 }
 
 /** The peer that runs restic on a volume's files, if any can. */
-export async function resticReader(parts: BackupParts, owned: AppVolume): Promise<PeerId | null> {
+export async function resticReader(
+  parts: BackupParts,
+  owned: AppVolume,
+  schedule: BackupSchedule,
+): Promise<PeerId | null> {
   const writer = writerOf(owned.volume);
-  const reader = parts.stillTrees.readerOf({ app: owned.app.id, volume: owned.volume.id });
+  const isOwnTurn =
+    isPeerAlive(parts, writer) && isLastParent(parts.localPeer.view(), schedule, owned.volume.id, writer);
+  const reader = isOwnTurn
+    ? writer
+    : parts.stillTrees.readerOf({ app: owned.app.id, volume: owned.volume.id });
   if (reader !== writer && (await resticVersionOn(parts, reader).catch(() => null)) !== null) return reader;
   return await unlessLacking(parts, writer);
 }
@@ -73,7 +82,10 @@ export async function whyNoRestic(parts: BackupParts, schedule: BackupSchedule):
   for (const peer of owned === undefined
     ? parts.localPeer.peers().map((each) => each.peer)
     : [writerOf(owned.volume)])
-    if ((await (owned === undefined ? unlessLacking(parts, peer) : resticReader(parts, owned))) === null)
+    if (
+      (await (owned === undefined ? unlessLacking(parts, peer) : resticReader(parts, owned, schedule))) ===
+      null
+    )
       return `The host "${peerRef(view, peer).name}" lacks restic 0.12 or newer. Install it there: \`sudo apt install restic\``;
   return openFiles(parts, repository, AbortSignal.timeout(ANSWER_MS))
     .list('keys')

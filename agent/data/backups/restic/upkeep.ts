@@ -33,6 +33,7 @@ export async function removeUnrecorded(
     snapshotsIn(localPeer.view(), name).map(({ file }) => `snapshots/${file?.sha256}`),
   );
   for (const file of await resticWorkspace.noted(notes, 'snapshots')) {
+    if (resticWorkspace.heldSnapshots.has(file)) continue;
     if (!recorded.has(file)) await files.remove(file);
     await resticWorkspace.dropNote(notes, file);
   }

@@ -127,6 +127,13 @@ export class Survey {
   }
 }
 
+/** The database, as a file or a server's folder, that a file of this name belongs to. */
+export function databaseMarkedBy(path: string): string | null {
+  const [match] = SERVER_MARKS.flatMap(([, mark]) => [mark.exec(path)].filter((each) => each !== null));
+  if (match !== undefined) return match[1] ?? '';
+  return SQLITE_NAME.test(path) ? path : null;
+}
+
 function foldersAbove(path: string): readonly string[] {
   return path.split('/').map((_, depth, names) => names.slice(0, depth).join('/'));
 }

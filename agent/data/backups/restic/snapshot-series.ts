@@ -1,0 +1,131 @@
+import { basename, dirname, relative, resolve } from 'node:path';
+import { z } from 'zod';
+import { INSTANT_TAG } from '../../../../src/data/backups/backup-names.ts';
+import { withUnsettled } from '../../../../src/data/backups/unsettled-files.ts';
+import { PlatformError } from '../../../../src/errors.ts';
+import type { BlobId } from '../../../../src/ids.ts';
+import type { StillTree } from '../../../../src/interfaces/still-trees.ts';
+import type { BackupFile, UnsettledFiles } from '../../../../src/ledger/backups/backup-types.ts';
+import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
+import type { BackupParts } from '../parts.ts';
+import type { BackupJob } from '../running-backups.ts';
+import { backupPaths } from './backup-paths.ts';
+import type { Restic } from './restic.ts';
+
+const VERSION_WITH_NO_SCAN = 15;
+
+const report = z.object({
+  files_done: z.number().default(0),
+  bytes_done: z.number().default(0),
+  total_bytes: z.number().optional(),
+  total_bytes_processed: z.number().optional(),
+  total_files_processed: z.number().optional(),
+});
+
+type Parent = { readonly id: BlobId; readonly folder: string | undefined; readonly at: number | null };
+export type MadeSnapshot = {
+  readonly id: BlobId;
+  readonly folder: string;
+  readonly at: number;
+  readonly bytes: number;
+  readonly files: number;
+  readonly unread: UnsettledFiles | undefined;
+};
+type Parts = Pick<BackupParts, 'name' | 'resticWorkspace'> & {
+  readonly restic: Restic;
+  readonly repository: string;
+  readonly job: BackupJob;
+  readonly beforeWrite: (file: string, bytes: number) => Promise<void>;
+};
+
+/** The attempts at one snapshot. Each is the parent of the next, so a repeat reads only what has changed since. */
+export class SnapshotSeries implements AsyncDisposable {
+  readonly #parts: Parts;
+  readonly #written: string[] = [];
+  #parent: Parent | null;
+  #kept: BlobId | null = null;
+
+  constructor(parts: Parts, parent: BackupFile | null) {
+    this.#parts = parts;
+    this.#parent = parent && {
+      id: parent.sha256,
+      folder: parent.restic?.folder,
+      at: parent.restic?.treeAt ?? null,
+    };
+  }
+
+  /** The time of the tree that the next attempt is compared with. */
+  since(): number | null {
+    return this.#parent?.at ?? null;
+  }
+
+  /** @param isLive others may change the folder, so a file that cannot be read is only listed */
+  async backUp(tree: StillTree, isLive: boolean = false): Promise<MadeSnapshot> {
+    const { name, resticWorkspace, restic, job, beforeWrite } = this.#parts;
+    const [parent, at] = [this.#parent, Math.floor(tree.at)];
+    await using paths = await backupPaths(
+      tree,
+      isLive ? undefined : parent?.folder,
+      resticWorkspace.temporary,
+    );
+    const flags = [
+      `--tag=${INSTANT_TAG}${at}`,
+      `--host=${name}`,
+      parent === null ? '--force' : `--parent=${parent.id}`,
+      ...(tree.ignoresCtime === true ? ['--ignore-ctime'] : []),
+      ...(tree.bytes !== undefined && restic.version >= VERSION_WITH_NO_SCAN ? ['--no-scan'] : []),
+    ];
+    const seen: { id?: BlobId; bytes?: number; files?: number; progress?: number; unread?: UnsettledFiles } =
+      {};
+    const onUnread = (path: string): void => {
+      seen.unread = withUnsettled(seen.unread, relative(tree.folder, resolve(dirname(tree.folder), path)));
+    };
+    try {
+      await restic.run(['backup', '--json', ...flags, ...paths.args], {
+        cwd: paths.cwd,
+        signal: tree.signal,
+        ...(isLive && { onUnread }),
+        beforeWrite: (file, bytes) => {
+          if (!file.startsWith('snapshots/')) return beforeWrite(file, bytes);
+          // Old versions print only the start of the id.
+          seen.id = basename(file) as BlobId;
+          this.#written.push(file);
+          resticWorkspace.heldSnapshots.add(file);
+          return beforeWrite(file, bytes);
+        },
+        onLine(line) {
+          const { data } = report.safeParse(jsonOrNull(line));
+          if (data === undefined) return false;
+          const before = seen.progress;
+          seen.progress = data.files_done + data.bytes_done;
+          if (data.total_bytes_processed !== undefined) seen.bytes = data.total_bytes_processed;
+          if (data.total_files_processed !== undefined) seen.files = data.total_files_processed;
+          job.report(seen.bytes ?? data.bytes_done, seen.bytes ?? tree.bytes ?? data.total_bytes ?? null);
+          return seen.progress !== before;
+        },
+      });
+    } finally {
+      // restic prints its summary once the snapshot is stored, also if that lacks some files.
+      if (seen.id !== undefined && seen.bytes !== undefined)
+        this.#parent = { id: seen.id, folder: paths.top, at };
+    }
+    const { id, bytes = 0, files = 0, unread } = seen;
+    if (id === undefined) throw new PlatformError('unavailable', 'restic ended without a snapshot');
+    return { id, folder: paths.top, at, bytes, files, unread };
+  }
+
+  keep(id: BlobId): void {
+    this.#kept = id;
+  }
+
+  /** Removes the other snapshots. If that fails, their notes stay for `removeUnrecorded`. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    const { restic, resticWorkspace, repository } = this.#parts;
+    for (const file of this.#written.filter((each) => basename(each) !== this.#kept))
+      await restic.files
+        .remove(file)
+        .then(() => resticWorkspace.dropNote(repository, file))
+        .catch(() => undefined);
+    for (const file of this.#written) resticWorkspace.heldSnapshots.delete(file);
+  }
+}
