@@ -21,6 +21,8 @@ export interface Volumes {
   move(ref: VolumeRef, to: PeerId): Promise<void>;
   /** Creates a `.tar.zst` of the volume, which this peer keeps until `drop` is called. */
   backup(ref: VolumeRef, signal?: AbortSignal): Promise<VolumeBackup>;
+  /** A consistent tar of a database server's volume. Null unless the server can write one while it runs. */
+  onlineTar(ref: VolumeRef, signal: AbortSignal): Promise<AsyncIterable<Uint8Array> | null>;
   /** Stores a backup on `to`. Resolves once it is durable there and recorded in the ledger. */
   store(ref: VolumeRef, to: PeerId): Promise<BackupId>;
   /** Replaces the volume's files with an archive from this peer's blob store. */

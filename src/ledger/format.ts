@@ -133,3 +133,5 @@ export const FORMAT_WITH_KNOCKS = 22;
 export const FORMAT_WITH_PATCHES = 22;
 /** The first version in which vars and scaling overrule the last live release, and a live release can have a warning. */
 export const FORMAT_WITH_LAST_WORD = 23;
+/** The first version that stores a database server as one tar in a restic snapshot. */
+export const FORMAT_WITH_TAR_SNAPSHOTS = 23;

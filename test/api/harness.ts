@@ -64,6 +64,7 @@ class NoVolumes implements Volumes {
   readonly hasFiles = async () => true;
   readonly move = refuse;
   readonly backup = refuse;
+  readonly onlineTar = refuse;
   readonly store = refuse;
   readonly restore = refuse;
   readonly restoreBackup = refuse;

@@ -29,6 +29,13 @@ const request = z.discriminatedUnion('do', [
     parent: snapshotShape.nullable(),
   }),
   z.object({
+    do: z.literal('snapshot-server'),
+    schedule: z.string(),
+    repository: z.string(),
+    app: idShape<AppId>(),
+    volume: idShape<VolumeId>(),
+  }),
+  z.object({
     do: z.literal('watch'),
     schedule: z.string(),
     repository: z.string(),

@@ -44,6 +44,7 @@ import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { resticVersion } from '../lib/restic-version.ts';
 import { localFiles } from './restic/open-files.ts';
 import { servePeerFiles } from './restic/peer-files.ts';
+import { makeTarSnapshot } from './restic/tar-snapshot.ts';
 import { repositoryOf, whyNoRestic } from './restic/restic-hosts.ts';
 import { dropLeftovers } from './temporary-blob.ts';
 import { freeSpace } from './restic/upkeep.ts';
@@ -220,15 +221,17 @@ export class AgentBackups implements Backups {
           asked.point,
         ),
       };
-    if (asked.do === 'snapshot' || asked.do === 'watch') {
+    if (asked.do === 'snapshot' || asked.do === 'snapshot-server' || asked.do === 'watch') {
       const { schedule } = asked;
       const repository = await this.#arrived(() => {
         const found = parts.localPeer.view().backups.schedules.get(schedule);
         return found?.repository === asked.repository ? (repositoryOf(found) ?? undefined) : undefined;
       });
       if (asked.do === 'watch') return { reply: await this.#runner.watches.answer(asked, repository) };
-      const { app, volume, parent } = asked;
       using job = this.#runner.running.start(schedule);
+      if (asked.do === 'snapshot-server')
+        return { reply: await makeTarSnapshot(parts, repository, asked, job) };
+      const { app, volume, parent } = asked;
       return { reply: await snapshotHere(parts, repository, { app, volume }, parent, job) };
     }
     if (asked.do === 'restic') return { reply: await resticVersion() };

@@ -31,6 +31,8 @@ const HEAD_BYTES = 4_096;
 const NEWS_MS = 2_000;
 /** A server with unlogged tables is first copied or verified, which prints nothing. */
 const VERIFY_MS = 6 * 3_600_000;
+/** The script is silent while its output waits, as for a slow target. */
+const READER_MS = 3_600_000;
 /** From `services/backups/postgresql`. */
 const DAMAGED_TAG = 'kith:damaged';
 
@@ -81,12 +83,16 @@ export async function* runBackup(
   const args = ['-c', await backupScript(words[0]), ...words];
   const deadline = performance.now() + VERIFY_MS;
   const headers = words[0] === 'postgresql' ? new PageHeaders() : null;
-  let hasBegun = false;
+  let [hasBegun, heldAt] = [false, -Infinity];
   const program = await Program.start(
     'The online backup',
     () => startInServer(localPeer, app, ['bash', args, {}]),
     signal,
-    () => Promise.resolve(words[0] === 'postgresql' && !hasBegun && performance.now() < deadline),
+    () =>
+      Promise.resolve(
+        performance.now() - heldAt < READER_MS ||
+          (words[0] === 'postgresql' && !hasBegun && performance.now() < deadline),
+      ),
   );
   try {
     for await (const chunk of program.output()) {
@@ -94,7 +100,9 @@ export async function* runBackup(
       // This marks the copy, and throws.
       if (headers?.areSound(chunk) === false)
         await buffer(runBackup(localPeer, app, ['postgresql', 'damaged'], signal));
+      heldAt = performance.now();
       yield chunk;
+      heldAt = -Infinity;
     }
   } catch (cause) {
     if (!(cause instanceof PlatformError) || !cause.message.includes(DAMAGED_TAG)) throw cause;

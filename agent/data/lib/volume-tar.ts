@@ -14,7 +14,12 @@ const TAR_MAGIC_AT = 257;
 /** Streams a folder, or some paths in it, as `.tar.zst`. Fails at the end if tar fails. */
 export async function* packedFolder(dir: string, paths: readonly string[] = ['']): Chunks {
   const words = [...PACK_VOLUME, '--no-unquote', ...paths.map((path) => `./${path}`)];
-  yield* pipeline(tarOutput(dir, words), createZstdCompress(), () => undefined);
+  yield* compressed(tarOutput(dir, words));
+}
+
+/** Fails if `tar` does. */
+export async function* compressed(tar: Chunks): Chunks {
+  yield* pipeline(tar, createZstdCompress(), () => undefined);
 }
 
 /**

@@ -159,6 +159,10 @@ export class AgentVolumes implements Volumes {
     return made;
   }
 
+  onlineTar(ref: VolumeRef, signal: AbortSignal): Promise<AsyncIterable<Uint8Array> | null> {
+    return this.#parts.onlineBackup(ref, signal);
+  }
+
   async restore({ app, volume }: VolumeRef, blob: BlobId): Promise<void> {
     await this.#askOwner({ do: 'restore', app, volume, archive: blob }, COPY_MS, anyReply);
   }

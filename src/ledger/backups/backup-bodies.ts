@@ -39,6 +39,7 @@ export const siteTarget = z.object({ type: z.literal('site'), name });
 export const backupFileName = matching<string>(/^kith-[\w.-]{1,240}$/);
 const restic = z.object({
   folder: matching<string>(/^(?!\.\.?$)[^/]{1,255}$/),
+  isTar: z.boolean().optional(),
   sentBytes: count,
   treeAt: count.optional(),
   unsettled: z

@@ -61,6 +61,9 @@ export type BackupFile = {
   readonly restic?:
     | {
         readonly folder: string;
+        /** The files are in `/FOLDER.tar` instead. */
+        readonly isTar?: boolean | undefined;
+
         readonly sentBytes: number;
         readonly treeAt?: number | undefined;
         readonly unsettled?: UnsettledFiles | undefined;

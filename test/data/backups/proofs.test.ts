@@ -5,7 +5,7 @@ import { DatabaseSync } from 'node:sqlite';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { openDatabase } from '../../../agent/data/backups/test-restores/open-database.ts';
-import { withinBudget } from '../../../agent/data/backups/test-restores/within-budget.ts';
+import { howToFit, withinBudget } from '../../../agent/data/backups/test-restores/within-budget.ts';
 import { runInIsolatedSandbox } from '../../../agent/dynos/runtimes/process/run-isolated.ts';
 import { judgeRestore, notRestored } from '../../../src/data/backups/test-restores/findings.ts';
 import { isProofDue } from '../../../src/data/backups/test-restores/next-proof.ts';
@@ -137,14 +137,20 @@ test('a restore is as good as its worst database, and an empty sample proves not
 
 test('work that outgrows the budget is stopped', async () => {
   await using dir = await tempDir();
-  const work = withinBudget(dir.path, 1024 ** 2, 0, async (signal) => {
+  const work = withinBudget(dir.path, { bytes: 1024 ** 2, budgetBytes: 1024 ** 2 }, 0, async (signal) => {
     await Promise.all([
       once(signal, 'abort'),
       writeFile(join(dir.path, 'big'), Buffer.alloc(2 * 1024 ** 2, 1)),
     ]);
     signal.throwIfAborted();
   });
-  await expect(work).rejects.toThrow('more than the 1 MiB');
+  await expect(work).rejects.toThrow(/more than the 1 MiB.*protection:set test-budget=1GB/);
+});
+
+test('proposes a budget for a large database, unless the disk is the limit', () => {
+  const [bytes, needed] = [10 * 1024 ** 3, 30 * 1024 ** 3];
+  expect(howToFit({ bytes, budgetBytes: bytes }, needed)).toContain('test-budget=60GB');
+  expect(howToFit({ bytes, budgetBytes: needed }, needed)).toContain('free some space');
 });
 
 test.each([

@@ -87,7 +87,13 @@ test.each(['snapshots', 'index'])(
       () =>
         filesOf(uncached, { kind: 'scheduled', stored: backup } as never, null, '0')(into, () => undefined),
       () => addDeletedFiles(uncached, backup, 'volume' as never, into),
-      () => restoreFiles(uncached, { backup, volume: null } as never, { scratch: into, bytes: 1, signal }),
+      () =>
+        restoreFiles(uncached, { backup, volume: null } as never, {
+          scratch: into,
+          bytes: 1,
+          budgetBytes: 1,
+          signal,
+        }),
     ])
       await expect(read()).rejects.toBeInstanceOf(ResticDamage);
   },

@@ -12,6 +12,7 @@ import { notInBackup, plainTar } from '../../lib/volume-tar.ts';
 import { readCopy, snapshotIn, VolumeAbsent } from '../copies/read-copy.ts';
 import type { BackupParts, Chunks } from '../parts.ts';
 import { withRestic, locateSnapshot } from '../restic/restic.ts';
+import { isTarSnapshot } from '../restic/tar-snapshot.ts';
 import { unpackEntries } from '../../lib/tar-entries.ts';
 import type { OnFound } from './find-entries.ts';
 
@@ -80,7 +81,8 @@ export class BackupListings {
     signal: AbortSignal,
   ): Promise<void> {
     const snapshot = snapshotIn(source.copy, source.volume);
-    if (snapshot !== undefined) await listSnapshot(this.#parts, snapshot, folder, onEntry, signal);
+    if (snapshot !== undefined && !isTarSnapshot(snapshot))
+      await listSnapshot(this.#parts, snapshot, folder, onEntry, signal);
     else if (this.#last?.id === source.id) this.#last.entries.forEach(onEntry);
     else await this.#listArchive(source, onEntry, signal);
   }

@@ -38,6 +38,7 @@ import { pendingNotes } from '../restic/upkeep.ts';
 import type { BackupJob } from '../running-backups.ts';
 import { type TemporaryBlob, packedVolume } from '../temporary-blob.ts';
 import { fetchPieces, writePieces } from './ledger-pieces.ts';
+import { snapshotServer } from './snapshot-server.ts';
 import { type WatchHere, WatchingHosts } from './watching-hosts.ts';
 
 /** A first pass that took longer is repeated, to bring it close to the databases. */
@@ -91,6 +92,8 @@ export class ClusterSnapshots implements AsyncDisposable {
     const packedAt = new Map<VolumeId, number>();
     for (const owned of all.filter(isServerVolume))
       await this.#orLeftOut(owned, async (ref) => {
+        const streamed = await snapshotServer(parts, this.#schedule, this.#repository, owned, this.#job);
+        if (streamed !== null) return this.#keep(streamed);
         this.packed.set(ref.volume, await packedVolume(parts, ref, undefined, this.#job.signal));
         packedAt.set(ref.volume, Date.now());
       });

@@ -4,12 +4,13 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { snapshotsOf } from '../../../../src/ledger/backups/snapshots.ts';
 import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups.ts';
-import { packedFolder } from '../../lib/volume-tar.ts';
+import { compressed, packedFolder } from '../../lib/volume-tar.ts';
 import { readUnsealed } from '../backup-files.ts';
 import { LEDGER_FOLDER, SNAPSHOTS_ENTRY, entryOf, volumeEntry } from '../cluster-archive.ts';
 import type { BackupParts, Chunks } from '../parts.ts';
 import { mustHaveRestic } from '../restic/restic.ts';
 import { restoreSnapshot } from '../restic/restore-snapshot.ts';
+import { isTarSnapshot, readTarSnapshot } from '../restic/tar-snapshot.ts';
 import { type BackupEntry, packEntries, unpackEntries } from '../../lib/tar-entries.ts';
 import { spool } from '../temporary-blob.ts';
 import { addDeletedFiles } from './deleted-files.ts';
@@ -51,6 +52,11 @@ async function* entries(parts: BackupParts, backup: StoredBackup): AsyncGenerato
     if (latest === undefined) continue;
     if (volume === null) {
       yield* blobsInSnapshot(parts, latest);
+      continue;
+    }
+    if (isTarSnapshot(latest)) {
+      await using packed = await spool(parts, compressed(readTarSnapshot(parts, latest)));
+      yield { name: volumeEntry(volume), size: packed.bytes, chunks: packed.read() };
       continue;
     }
     await using folder = await parts.volumes.restores.scratch();

@@ -6,13 +6,14 @@ import type { BlobId, PeerId, VolumeId } from '../../../../src/ids.ts';
 import type { DataSource } from '../../../../src/interfaces/backups.ts';
 import { snapshotsOf } from '../../../../src/ledger/backups/snapshots.ts';
 import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups.ts';
-import { packedFolder } from '../../lib/volume-tar.ts';
+import { compressed, packedFolder } from '../../lib/volume-tar.ts';
 import { damagedBackup } from '../age.ts';
 import { readUnsealed } from '../backup-files.ts';
 import { mustNotBeRemoved, readFromPeer } from '../backup-service.ts';
 import { volumeEntry } from '../cluster-archive.ts';
 import { type BackupParts, type Chunks, backupDeadline, isPeerAlive, presentOf } from '../parts.ts';
 import { restoreSnapshot } from '../restic/restore-snapshot.ts';
+import { isTarSnapshot, readTarSnapshot } from '../restic/tar-snapshot.ts';
 import { unpackEntries } from '../../lib/tar-entries.ts';
 import { readBlob } from '../temporary-blob.ts';
 import { copiesOf, isSaved } from '../../../../src/ledger/backups/copies.ts';
@@ -66,6 +67,10 @@ async function* readMirror(parts: BackupParts, volume: VolumeId, holder: PeerId)
 }
 
 async function* packedSnapshot(parts: BackupParts, backup: StoredBackup): Chunks {
+  if (isTarSnapshot(backup)) {
+    yield* compressed(readTarSnapshot(parts, backup));
+    return;
+  }
   await using folder = await parts.volumes.restores.scratch();
   await restoreSnapshot(parts, backup, { into: folder.path, path: null });
   yield* packedFolder(folder.path);

@@ -40,7 +40,7 @@ const nodeShape = z.object({
 export type StoredSnapshot = Pick<StoredBackup, 'file'> & { readonly schedule: Pick<Repository, 'target'> };
 type SnapshotPlace = { readonly repository: Repository; readonly id: string; readonly folder: string };
 
-export type RunOptions = {
+export type RunOptions = Pick<ResticCall, 'input' | 'output'> & {
   readonly cwd?: string;
   readonly signal?: AbortSignal;
   /** Returns whether the line shows progress. */
@@ -140,8 +140,16 @@ export class Restic {
     if (isReadOnly(this.#parts, this.#repository.target)) flags.push('--no-lock');
     if (this.version >= VERSION_WITH_REQUEST_TIMEOUT) flags.push('--stuck-request-timeout=1h');
     try {
-      const { cwd, onUnread } = options;
-      await runRestic([...args, ...flags], { env: this.#env(server.url), cwd, onLine, onUnread, signal });
+      const { cwd, onUnread, input, output } = options;
+      await runRestic([...args, ...flags], {
+        env: this.#env(server.url),
+        cwd,
+        onLine,
+        onUnread,
+        input,
+        output,
+        signal,
+      });
     } catch (error) {
       throw signal.aborted ? error : (outage.error ?? error);
     } finally {

@@ -2,11 +2,12 @@ import { chmod, lstat, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncFileSystem } from '../../../../outside/replace.ts';
 import { disarm } from '../../../lib/archives/folder-tar.ts';
-import { notInBackup } from '../../lib/volume-tar.ts';
+import { notInBackup, unpackArchive } from '../../lib/volume-tar.ts';
 import { RoomKeeper } from '../../../lib/files/keep-room.ts';
 import type { BackupParts } from '../parts.ts';
 import { type Restic, type StoredSnapshot, withRestic, locateSnapshot } from './restic.ts';
 import { ResticDamage } from './run-restic.ts';
+import { isTarSnapshot, readTarSnapshot } from './tar-snapshot.ts';
 
 const VERSION_WITH_SPARSE = 15;
 
@@ -25,6 +26,8 @@ export async function restoreSnapshot(
   backup: StoredSnapshot,
   { into, path, onBytes }: SnapshotRestore,
 ): Promise<void> {
+  if (isTarSnapshot(backup))
+    return unpackArchive(readTarSnapshot(parts, backup), into, (bytes) => onBytes?.(bytes), path);
   const { repository, id, folder } = locateSnapshot(backup);
   const wanted = join('/', folder, join('/', path ?? ''));
   let fetched = 0;

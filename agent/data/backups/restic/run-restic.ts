@@ -1,4 +1,6 @@
 import { createInterface } from 'node:readline';
+import type { Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { z } from 'zod';
 import { Child, type RunError } from '../../../../outside/run.ts';
 import { readScript } from '../../../../outside/read-script.ts';
@@ -13,6 +15,10 @@ export type ResticCall = {
   readonly onLine?: ((line: string) => void) | undefined;
   /** Lets `backup --json` succeed without the files that it cannot read, and gets their paths. */
   readonly onUnread?: ((path: string) => void) | undefined;
+  /** For `--stdin`. */
+  readonly input?: (() => AsyncIterable<Uint8Array>) | undefined;
+  /** Gets the output instead of `onLine`, and stays open. */
+  readonly output?: Writable | undefined;
   readonly signal: AbortSignal;
 };
 
@@ -45,19 +51,21 @@ const unreadFile = z.object({ during: z.literal('archival'), item: z.string() })
 /** Rejects unless restic did all of its work. A backup that could not read a file fails too. */
 export async function runRestic(
   args: readonly string[],
-  { env, cwd, onLine, onUnread, signal: cancelled }: ResticCall,
+  { env, cwd, onLine, onUnread, input, output, signal: cancelled }: ResticCall,
 ): Promise<void> {
   const [command = ''] = args;
   // A restore may have run for days, and no schedule repeats it.
-  using shed = command === 'restore' ? null : sheddable();
-  const signal = shed === null ? cancelled : AbortSignal.any([cancelled, shed.signal]);
-  const isReading = command === 'restore' || command === 'ls';
+  using shed = command === 'restore' || command === 'dump' ? null : sheddable();
+  const broken = new AbortController();
+  const signal = AbortSignal.any([cancelled, broken.signal, shed?.signal ?? cancelled]);
+  const isReading = ['restore', 'ls', 'dump'].includes(command);
   const seen = { partLine: '', skipped: '' };
   const child = new Child('/bin/sh', ['-c', GUARDED, 'kith-restic', ...args], {
     ...asBulk(),
     cwd,
     env: { PATH: process.env['PATH'], ...env },
     isGroup: true,
+    ...(input && { stdio: ['pipe', 'pipe', 'pipe', 'ignore', 'pipe'] }),
     signal,
     onStderr(text): void {
       const lines = seen.partLine + text;
@@ -72,8 +80,11 @@ export async function runRestic(
       if (seen.skipped !== '') child.kill();
     },
   });
+  if (input !== undefined)
+    feed(input(), child.process.stdio[4] as Writable).catch((error: unknown) => broken.abort(error));
   try {
-    for await (const line of createInterface(child.stdout)) onLine?.(line);
+    if (output !== undefined) await pipeline(child.stdout, output, { end: false });
+    else for await (const line of createInterface(child.stdout)) onLine?.(line);
   } finally {
     child.kill();
   }
@@ -100,6 +111,15 @@ export async function runRestic(
       hint: 'Choose another from `kith backups`',
     });
   throw new PlatformError('unavailable', `restic ${command} failed: ${shown}`);
+}
+
+/** Rejects only if `input` fails. It then leaves the pipe open, because restic would save what it has so far. */
+async function feed(input: AsyncIterable<Uint8Array>, pipe: Writable): Promise<void> {
+  // restic's exit status explains why it stopped reading.
+  pipe.on('error', () => undefined).on('finish', () => pipe.destroy());
+  for await (const chunk of input)
+    if ((await new Promise((resolve) => pipe.write(chunk, resolve))) != null) return;
+  pipe.end();
 }
 
 function reasonIn(stderr: string): string {

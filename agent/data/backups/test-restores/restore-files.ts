@@ -11,11 +11,13 @@ import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups
 import { disarm, unpackFolder } from '../../../lib/archives/folder-tar.ts';
 import { plainTar } from '../../lib/volume-tar.ts';
 import { readCopy, snapshotIn } from '../copies/read-copy.ts';
-import type { BackupParts } from '../parts.ts';
+import type { BackupParts, Chunks } from '../parts.ts';
 import { withRestic, locateSnapshot } from '../restic/restic.ts';
 import { includeFlag } from '../restic/restore-snapshot.ts';
+import { isTarSnapshot, readTarSnapshot } from '../restic/tar-snapshot.ts';
+import type { Limit } from './within-budget.ts';
 
-export type Room = { readonly scratch: string; readonly bytes: number; readonly signal: AbortSignal };
+export type Room = Limit & { readonly scratch: string; readonly signal: AbortSignal };
 export type Restored = {
   /** The volume's root. */
   readonly folder: string;
@@ -40,17 +42,20 @@ export async function restoreFiles(
 ): Promise<Restored> {
   const copy = scheduledCopy(backup);
   const snapshot = snapshotIn(copy, volume);
-  if (snapshot !== undefined) return await fromSnapshot(parts, snapshot, room);
+  if (snapshot !== undefined && !isTarSnapshot(snapshot)) return await fromSnapshot(parts, snapshot, room);
+  const read = (): Chunks =>
+    snapshot === undefined
+      ? readCopy(parts, copy, volume)
+      : readTarSnapshot(parts, snapshot, [`--cache-dir=${cacheIn(room)}`]);
   return await fromArchive(
-    () => Readable.from(plainTar(readCopy(parts, copy, volume)), { objectMode: false, signal: room.signal }),
+    () => Readable.from(plainTar(read()), { objectMode: false, signal: room.signal }),
     room,
   );
 }
 
 async function fromSnapshot(parts: BackupParts, backup: StoredBackup, room: Room): Promise<Restored> {
   const { repository, id, folder: top } = locateSnapshot(backup);
-  const [target, cache, root] = [join(room.scratch, 'files'), join(room.scratch, 'cache'), `/${top}/`];
-  // The host's cache could hide damage in the repository.
+  const [target, cache, root] = [join(room.scratch, 'files'), cacheIn(room), `/${top}/`];
   const flags = [id, `--cache-dir=${cache}`];
   return await withRestic(parts, repository, room.signal, async (restic) => {
     const survey = new Survey(room.scratch);
@@ -92,6 +97,11 @@ async function fromArchive(read: () => Readable, room: Room): Promise<Restored> 
   if (paths?.length !== 0)
     await unpackFolder([read()], folder, ['--no-wildcards', '--no-unquote', '--', ...(paths ?? [])]);
   return { folder, sample };
+}
+
+/** The host's cache could hide damage in the repository. */
+function cacheIn({ scratch }: Room): string {
+  return join(scratch, 'cache');
 }
 
 /** Null paths stand for everything. */

@@ -17,7 +17,7 @@ import { type BackupParts, POSTGRESQL_SERVICE } from '../parts.ts';
 import { type Bench, openDatabase } from './open-database.ts';
 import { restoreFiles, type Room } from './restore-files.ts';
 import { surveyFolder } from './survey-folder.ts';
-import { keptMiBOf, overBudget, usableBytes, withinBudget } from './within-budget.ts';
+import { howToFit, keptMiBOf, overBudget, usableBytes, withinBudget } from './within-budget.ts';
 import { stackImageOf } from '../../../../src/ledger/cluster/stack-image.ts';
 
 /** Restores a backup into a scratch folder on this host, and opens its databases. Rejects if the restore fails. */
@@ -31,9 +31,9 @@ export async function testRestore(
   await using cleanUp = new AsyncDisposableStack();
   cleanUp.defer(() => unlock(scratch.path));
   const keptMiB = await keptMiBOf(scratch.path, task.isScheduled === true);
-  const bytes = await usableBytes(scratch.path, budgetBytes, keptMiB);
-  return await withinBudget(scratch.path, bytes, keptMiB, (over) => {
-    const room = { scratch: scratch.path, bytes, signal: AbortSignal.any([signal, over]) };
+  const limit = { bytes: await usableBytes(scratch.path, budgetBytes, keptMiB), budgetBytes };
+  return await withinBudget(scratch.path, limit, keptMiB, (over) => {
+    const room = { ...limit, scratch: scratch.path, signal: AbortSignal.any([signal, over]) };
     return task.volume === null ? testDump(parts, task, room) : testVolume(parts, task, room);
   });
 }
@@ -52,7 +52,7 @@ async function testVolume(parts: BackupParts, task: ProofTask, room: Room): Prom
     engine,
     path: relative('/', join('/', path)),
     outcome: 'untried',
-    detail: `its ${largeSize(bytes)} do not fit into the ${largeSize(room.bytes)} of disk space that the test may use`,
+    detail: `its ${largeSize(bytes)} do not fit into the ${largeSize(room.bytes)} of disk space that the test may use. ${howToFit(room, bytes)}`,
   }));
   const bench = benchFor(parts, task, folder, room.signal);
   for (const found of survey.databases()) databases.push({ ...found, ...(await openDatabase(bench, found)) });
@@ -63,10 +63,10 @@ async function testVolume(parts: BackupParts, task: ProofTask, room: Room): Prom
 async function testDump(
   parts: BackupParts,
   task: ProofTask,
-  { scratch, bytes, signal }: Room,
+  { scratch, signal, ...limit }: Room,
 ): Promise<ProofFindings> {
   const engine = 'postgresql';
-  if (task.backup.file.bytes > bytes) throw overBudget(bytes);
+  if (task.backup.file.bytes > limit.bytes) throw overBudget(limit, task.backup.file.bytes);
   const folder = join(scratch, 'files');
   const dump = join(folder, 'dump');
   await mkdir(folder);

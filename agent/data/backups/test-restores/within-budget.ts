@@ -8,6 +8,9 @@ import { pause } from '../../../lib/waiting/pause.ts';
 const BY_HAND_MIB = 1_024;
 const MEASURE_MS = 2_000;
 
+/** `bytes` is what a test may use: the policy's budget, or less on a full disk. */
+export type Limit = { readonly bytes: number; readonly budgetBytes: number };
+
 /** The space that a test leaves free. */
 export async function keptMiBOf(folder: string, isScheduled: boolean): Promise<number> {
   const { mib } = await reserveOf(folder);
@@ -21,17 +24,24 @@ export async function usableBytes(folder: string, budgetBytes: number, keptMiB: 
   return Math.min(budgetBytes, Math.floor(spare / 2));
 }
 
-export function overBudget(bytes: number): PlatformError {
+export function overBudget(limit: Limit, neededBytes: number = limit.bytes): PlatformError {
   return new PlatformError(
     'disk_full',
-    `The test needs more than the ${largeSize(bytes)} of disk space that it may use`,
+    `The test needs more than the ${largeSize(limit.bytes)} of disk space that it may use. ${howToFit(limit, neededBytes)}`,
   );
 }
 
-/** Aborts `work` once the folder outgrows `bytes`. A server that loads a dump writes an unknown amount. */
+/** Proposes twice the need, because the servers write too. */
+export function howToFit({ bytes, budgetBytes }: Limit, neededBytes: number): string {
+  if (bytes < budgetBytes) return "That is half of the host's spare room, so free some space there";
+  const gib = Math.ceil((2 * Math.max(bytes, neededBytes)) / 1024 ** 3);
+  return `Raise that with \`kith protection:set test-budget=${gib}GB\``;
+}
+
+/** Aborts `work` once the folder outgrows its limit. A server that loads a dump writes an unknown amount. */
 export async function withinBudget<T>(
   folder: string,
-  bytes: number,
+  limit: Limit,
   keptMiB: number,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
@@ -46,7 +56,7 @@ export async function withinBudget<T>(
         isGroup: true,
         signal: stop.signal,
       });
-      if (Number.parseInt(said, 10) * 1024 > bytes) throw overBudget(bytes);
+      if (Number.parseInt(said, 10) * 1024 > limit.bytes) throw overBudget(limit);
       waitMs = Math.max(MEASURE_MS, 10 * (performance.now() - startedAt));
     }
   };

@@ -1,0 +1,73 @@
+// @module-tag restic
+import { randomBytes } from 'node:crypto';
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { pino } from 'pino';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readCopy } from '../../../agent/data/backups/copies/read-copy.ts';
+import { filesOf } from '../../../agent/data/backups/copies/unpack-copy.ts';
+import type { BackupParts, Chunks } from '../../../agent/data/backups/parts.ts';
+import { withRestic } from '../../../agent/data/backups/restic/restic.ts';
+import { ResticDamage } from '../../../agent/data/backups/restic/run-restic.ts';
+import { makeTarSnapshot } from '../../../agent/data/backups/restic/tar-snapshot.ts';
+import { ResticWorkspace } from '../../../agent/data/backups/restic/workspace.ts';
+import { volumeTar } from '../../../agent/data/volumes/volume-archive.ts';
+import type { PeerId } from '../../../src/ids.ts';
+import type { DataSource } from '../../../src/interfaces/backups.ts';
+import { fileOfSnapshot } from '../../../src/ledger/backups/snapshots.ts';
+import { tempDir } from '../../helpers/temp-dir.ts';
+import { clusterWithApp } from '../../ledger/builders.ts';
+
+const ROWS = randomBytes(24 * 1024 ** 2);
+const dir = await tempDir();
+const { signal } = new AbortController();
+const [tree, stored] = [join(dir.path, 'tree'), join(dir.path, 'backups/r')];
+const repository = { target: { type: 'peer', peer: 'self' as PeerId }, name: 'r', passphrase: null } as const;
+const { view } = clusterWithApp(1)[0]!;
+const parts = {
+  dir,
+  name: 'ash',
+  closing: signal,
+  localPeer: { self: 'self', view: () => view },
+  resticWorkspace: new ResticWorkspace(dir.path),
+  log: pino({ enabled: false }),
+} as unknown as BackupParts;
+
+beforeAll(async () => {
+  await mkdir(tree);
+  await writeFile(join(tree, 'rows'), ROWS);
+  await withRestic(parts, repository, signal, (restic) => restic.run(['init']));
+});
+afterAll(() => dir[Symbol.asyncDispose]());
+
+function backUp(tar: Chunks | null) {
+  const server = { ...parts, volumes: { onlineTar: async () => tar } } as never;
+  return makeTarSnapshot(server, repository, { volume: 'data' } as never, { signal, report() {} } as never);
+}
+
+test('a server that fails halfway leaves no snapshot', async () => {
+  async function* broken() {
+    yield Buffer.alloc(4 * 1024 ** 2, 1);
+    throw new Error('The server crashed');
+  }
+  await expect(backUp(broken())).rejects.toThrow('The server crashed');
+  expect(await backUp(null)).toBeNull();
+  expect(await readdir(join(stored, 'snapshots')).catch(() => [])).toEqual([]);
+});
+
+test('sends only the changes, restores every byte, and fails on a damaged repository', async () => {
+  await backUp(volumeTar(tree));
+  await writeFile(join(tree, 'more'), 'new');
+  const snapshot = (await backUp(volumeTar(tree)))!;
+  // Each end of the file shares a chunk of up to 8 MiB with a header.
+  expect(snapshot.restic.sentBytes).toBeLessThan(17 * 1024 ** 2);
+  const backup = { schedule: repository, file: fileOfSnapshot(repository, snapshot) };
+  const source = { kind: 'scheduled', stored: backup } as unknown as DataSource;
+  const into = await mkdtemp(join(dir.path, 'into'));
+  await filesOf(parts, source, null)(into, () => undefined);
+  expect((await readFile(join(into, 'rows'))).equals(ROWS)).toBe(true);
+  expect((await buffer(readCopy(parts, source, null))).toString('hex', 0, 4)).toBe('28b52ffd');
+  await rm(join(stored, 'index'), { recursive: true });
+  await expect(buffer(readCopy(parts, source, null))).rejects.toBeInstanceOf(ResticDamage);
+}, 60_000);
