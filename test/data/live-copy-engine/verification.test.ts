@@ -212,6 +212,24 @@ test('a new copy after a handover gets a slow first walk', async () => {
   expect(verifier().fact).toMatchObject({ verifiedAt: null, isRunning: true });
 });
 
+test('a former writer that returns after a third host stood in for it costs no reading', async () => {
+  const { hosts, folder, verify, stop } = await start(LARGE);
+  await verify();
+  await hosts.b.take(VOLUME, hosts.folder('b'));
+  await hosts.a.adopt({ volume: VOLUME, source: 'a', copy: 'm' }, folder);
+  await stop();
+  await hosts.restart('a', 'b', 'c');
+  await using _ = hosts.c;
+  await hosts.b
+    .feed('c' as never, [{ volume: VOLUME, source: 'b', copy: 'n', folder: hosts.folder('b') }])
+    .round({ signal });
+  const readBytes = () => Number(/rchar: (\d+)/.exec(fs.readFileSync('/proc/self/io', 'utf8'))![1]);
+  const before = readBytes();
+  await hosts.feed('b').round({ signal });
+  expect(readBytes() - before).toBeLessThan(10_000_000);
+  expect(await hosts.mirrored('a')).toEqual(treeOf(hosts.folder('b')));
+});
+
 test('before a swap, a large copy is read only where it has changed since its verification', async () => {
   const { rot, sh, round, verify, verifier, amidRounds, isWhole } = await start(LARGE);
   await sleep(50);

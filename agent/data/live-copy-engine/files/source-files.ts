@@ -91,9 +91,9 @@ export class SourceFiles {
 
   /** Empties the index, for `learn` to fill it with the holder's. */
   reset(key: string): void {
-    const isBlank = this.#index.lastId() === ROOT;
+    const [isBlank, hasOtherKey] = [this.#index.lastId() === ROOT, this.#index.fact('key') !== key];
     this.#release();
-    this.#former.keep(isBlank);
+    this.#former.keep(isBlank, hasOtherKey);
     rmSync(this.#paths.index, { recursive: true, force: true });
     this.#index = new FileIndex(this.#paths.index, { commitsOften: true });
     this.#index.setFact('key', key);

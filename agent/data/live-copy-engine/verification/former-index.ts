@@ -11,23 +11,30 @@ import { isPresent } from '../../../lib/files/is-present.ts';
 /**
  * What the writer knew about its files before it took over a holder's index. It is kept until the next instant, because
  * files are read again meanwhile, and their damage must not get fresh sums.
+ *
+ * An index with another key fits another holder, such as the former writer while a third host stands in for it. That
+ * one is set aside until its holder returns, which otherwise would cost a reading of all files.
  */
 export class FormerIndex implements Disposable {
   readonly #current: string;
   readonly #dir: string;
+  readonly #aside: string;
   #index: FileIndex | null = null;
 
   /** @param current the folder of the index in use, named VOLUME.COPY.PEER */
   constructor(current: string) {
     this.#current = current;
     this.#dir = `${current}.former`;
+    this.#aside = `${current.slice(0, current.lastIndexOf('.'))}.aside`;
   }
 
   /** Takes the current index, which must be closed. If that is blank, it copies the one for the last holder. */
-  keep(isBlank: boolean): void {
+  keep(isBlank: boolean, hasOtherKey: boolean): void {
     // After an interrupted attempt, the index from before that knows more.
     if (isPresent(this.#dir)) return;
-    const other = isBlank ? this.#latestOther() : undefined;
+    const setsAside = !isBlank && hasOtherKey && !isPresent(this.#aside);
+    if (setsAside) unless(['ENOENT'], () => renameSync(this.#current, this.#aside));
+    const other = setsAside ? this.#aside : isBlank ? this.#latestOther() : undefined;
     if (other === undefined) unless(['ENOENT'], () => renameSync(this.#current, this.#dir));
     else if (
       unless(['ENOENT', 'ENOSPC', 'EIO'], () => cpSync(other, this.#dir, { recursive: true })) === null
@@ -41,8 +48,11 @@ export class FormerIndex implements Disposable {
       // Opening it adds the tables that an older agent did not make.
       const former = this.#open();
       former?.commit();
+      const key = index.fact('key');
+      const fits = former?.fact('key') === key;
       this[Symbol.dispose]();
-      if (former !== null) index.inherit(this.#dir);
+      if (!fits && this.#keyAside() === key) index.inherit(this.#aside);
+      else if (former !== null) index.inherit(this.#dir);
     } catch (error) {
       this.remove();
       throw error;
@@ -72,6 +82,13 @@ export class FormerIndex implements Disposable {
 
   #open(): FileIndex | null {
     return (this.#index ??= isPresent(this.#dir) ? new FileIndex(this.#dir) : null);
+  }
+
+  #keyAside(): string | null {
+    if (!isPresent(this.#aside)) return null;
+    using aside = new FileIndex(this.#aside);
+    aside.commit();
+    return aside.fact('key');
   }
 
   #latestOther(): string | undefined {
