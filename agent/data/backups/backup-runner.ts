@@ -8,6 +8,8 @@ import type { OpId } from '../../../src/ids.ts';
 import { BACKUP_ERROR_LENGTH_MAX } from '../../../src/ledger/backups/backup-bodies.ts';
 import { backupRunsOf } from '../../../src/ledger/backups/backup-duties.ts';
 import type { BackupSchedule } from '../../../src/ledger/backups/backup-types.ts';
+import { isSamePlace } from '../../../src/ledger/backups/describe-backup.ts';
+import { isPointSchedule, pointSchedules } from '../../../src/ledger/backups/point-schedules.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
@@ -106,6 +108,7 @@ export class BackupRunner {
     const [last] = backupRunsOf(localPeer.view(), id);
     const step = isManual ? 'due' : nextBackup(schedule, last, at);
     if (step === 'wait' || this.#wouldInterruptStart(order)) return null;
+    using _ = parts.resticWorkspace.claim(repository?.name);
     const isTemporary = endsWithApp(localPeer.view(), schedule, isManual || point !== undefined);
     const noTarget = await this.#targets.whyNot(target, subject.type === 'cluster' ? null : repository);
     const noData = unreachableData(
@@ -148,7 +151,9 @@ export class BackupRunner {
     job.finish();
     await removeExpired(parts, schedule, noTarget === null);
     // An app may be stopped until this returns. The next scheduled run prunes and checks.
-    if (point !== undefined && file !== null) return op;
+    if ((point !== undefined || isPointSchedule(schedule)) && file !== null) return op;
+    for (const each of subject.type === 'cluster' ? pointSchedules(localPeer.view().backups) : [])
+      if (isSamePlace(each.target, target)) await removeExpired(parts, each, noTarget === null);
     if (repository !== null && (file !== null || !isHindered))
       await tidyRepository(parts, id, repository, { error, hasFile: file !== null, signal: job.signal });
     return op;

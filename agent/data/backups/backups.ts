@@ -227,6 +227,7 @@ export class AgentBackups implements Backups {
         const found = parts.localPeer.view().backups.schedules.get(schedule);
         return found?.repository === asked.repository ? (repositoryOf(found) ?? undefined) : undefined;
       });
+      using _ = parts.resticWorkspace.claim(repository.name);
       if (asked.do === 'watch') return { reply: await this.#runner.watches.answer(asked, repository) };
       using job = this.#runner.running.start(schedule);
       if (asked.do === 'snapshot-server')

@@ -7,19 +7,18 @@ import { FLOOR_MIB } from '../../../src/lib/limits/disk-need.ts';
 import { openStorage } from './open-storage.ts';
 import type { BackupParts } from './parts.ts';
 import { FULL_HINT, OFFICE_FULL_HINT } from '../../../src/data/backup-sites/quota.ts';
-import { fitsNextBackup, USB_HINT } from '../../../src/data/protection/room.ts';
-import { snapshotSize, usedOnVolumesDisk } from '../../../src/data/volumes/size-guesses.ts';
+import { fitsNextBackup } from '../../../src/data/protection/room.ts';
+import { COMPRESSION_MAX, snapshotSize, usedOnVolumesDisk } from '../../../src/lib/limits/size-guesses.ts';
 import type { DiskFact } from '../../../src/facts.ts';
+import { isPointSchedule } from '../../../src/ledger/backups/point-schedules.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { measuredBytes } from '../../lib/measured-bytes.ts';
-import { enforcesReserve, reserveMiB } from '../../../src/lib/limits/disk-reserve.ts';
+import { enforcesReserve, reserveMiB, USB_HINT } from '../../../src/lib/limits/disk-reserve.ts';
 import { isOfficeTarget } from '../../../src/ledger/backups/backup-sites.ts';
 import { DIRECT_CALLS } from './folder-helper/file-calls.ts';
 import { helperCalls } from './folder-helper/helper-calls.ts';
 
 const MIB = 1024 ** 2;
-/** A first archive is assumed to shrink this well, so that a guess rarely refuses one that fits. */
-const COMPRESSION_MAX = 10;
 
 export function mustFit(roomBytes: number | null, bytes: number, target: BackupTarget): void {
   if (roomBytes === null || roomBytes >= bytes) return;
@@ -72,7 +71,8 @@ export async function mustLeaveRoom(
   const { localPeer } = parts;
   const { target, isInherited } = schedule;
   const mayUseReserve = isManual || !enforcesReserve(localPeer.view());
-  if (mayUseReserve && (isInherited !== true || target.type !== 'peer')) return 0;
+  if (mayUseReserve && (isInherited !== true || target.type !== 'peer' || isPointSchedule(schedule)))
+    return 0;
   const keeper = await hostSharingDisk(parts, target);
   const host = localPeer.peers().find(({ peer }) => peer === keeper)?.facts;
   if (host?.disk === undefined) return 0;

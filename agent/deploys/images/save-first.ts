@@ -21,12 +21,16 @@ import { FORMAT_WITH_WAYS_BACK } from '../../../src/ledger/format.ts';
 import { runningImage } from '../../../src/ledger/images/running-image.ts';
 import { findPoint, POINT_ID_CHARS, runningJob } from '../../../src/ledger/restore-points/points.ts';
 import { haveUpgraded } from '../../../src/upgraded.ts';
+import { inClusterRepositories } from '../../../src/api/updates/snapshot-schedules.ts';
+import { backupChoice, schedulesOf } from '../../../src/ledger/protection/opt-outs.ts';
+import { policyOf } from '../../../src/ledger/protection/policy.ts';
+import { recordPointSchedule } from '../lib/record-point-schedule.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import type { Pulled, PullJob } from './pull-image.ts';
 
 export type SaveParts = {
   readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'command' | 'when' | 'peers' | 'open'>;
-  readonly backups: Pick<Backups, 'run'>;
+  readonly backups: Pick<Backups, 'run' | 'whyNoRestic'>;
   readonly volumes: Pick<Volumes, 'status'>;
   readonly readCatalogue: () => Promise<readonly CatalogueEntryResource[]>;
 };
@@ -154,10 +158,22 @@ async function savePoint(
     : null;
 }
 
-async function runSchedules({ localPeer, backups, app, print, signal }: Work): Promise<readonly OpId[]> {
-  const schedules = activeBackupSchedules(localPeer.view()).filter(
+async function runSchedules(work: Work): Promise<readonly OpId[]> {
+  const { localPeer, backups, app, print, signal } = work;
+  const view = localPeer.view();
+  const schedules = activeBackupSchedules(view).filter(
     ({ subject }) => subject.type !== 'cluster' && subject.app === app.id,
   );
+  // The policy leaves a volume to the cluster's backups if it fits on no host.
+  for (const volume of policyOf(view).hasBackups ? app.volumes.values() : []) {
+    const [schedule] = inClusterRepositories(view, { app, volume });
+    if (schedule === undefined || backupChoice(view, schedule.subject) !== 'policy') continue;
+    const former = schedulesOf(view, schedule.subject);
+    if (former.length === 0 || former.some(({ isEnded }) => !isEnded)) continue;
+    const obstacle = await recordPointSchedule(work, schedule);
+    if (obstacle !== null) throw failure(obstacle);
+    schedules.push(schedule);
+  }
   if (schedules.length === 0)
     print(' !     No backup was made: the app has no backup schedule. See `kith help backups:schedule`');
   const runs: OpId[] = [];

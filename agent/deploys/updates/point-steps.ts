@@ -19,13 +19,14 @@ import { findPoint, runningJob } from '../../../src/ledger/restore-points/points
 import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
 import { uuidOf } from '../../../src/lib/names/uuid-of.ts';
 import { databasesToSave, hostForBackup, volumesOfJob } from '../../../src/api/updates/point-data.ts';
-import { findSnapshot, isPrepared, snapshotSchedules } from '../../../src/api/updates/point-snapshots.ts';
+import { findSnapshot, isPrepared } from '../../../src/api/updates/point-snapshots.ts';
+import { snapshotSchedules } from '../../../src/api/updates/snapshot-schedules.ts';
 import { mayWork } from '../../../src/peer/updates/job-fence.ts';
 
 export type PointParts = {
   readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers' | 'catchUp' | 'command' | 'when'>;
   readonly volumes: Pick<Volumes, 'store' | 'restoreBackup' | 'status'>;
-  readonly backups: Pick<Backups, 'run' | 'restoreVolume'>;
+  readonly backups: Pick<Backups, 'run' | 'restoreVolume' | 'whyNoRestic'>;
   readonly addons: Pick<Addons, 'dump' | 'restore' | 'serverApp'>;
   readonly dumps: {
     store(dump: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<StoredDump>;

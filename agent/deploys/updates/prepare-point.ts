@@ -1,10 +1,6 @@
 import { hostForBackup, volumesOfJob } from '../../../src/api/updates/point-data.ts';
-import {
-  findSnapshot,
-  isPrepared,
-  mayReach,
-  snapshotSchedules,
-} from '../../../src/api/updates/point-snapshots.ts';
+import { findSnapshot, isPrepared, mayReach } from '../../../src/api/updates/point-snapshots.ts';
+import { snapshotSchedules } from '../../../src/api/updates/snapshot-schedules.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -13,6 +9,12 @@ import { backupsInReach } from '../../../src/ledger/reach.ts';
 import { findPoint } from '../../../src/ledger/restore-points/points.ts';
 import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
 import { FLOOR_MIB } from '../../../src/lib/limits/disk-need.ts';
+import { USB_HINT } from '../../../src/lib/limits/disk-reserve.ts';
+import { COMPRESSION_MAX, snapshotSize, usedOnVolumesDisk } from '../../../src/lib/limits/size-guesses.ts';
+import type { BackupSchedule } from '../../../src/ledger/backups/backup-types.ts';
+import { isPointSchedule } from '../../../src/ledger/backups/point-schedules.ts';
+import { measuredBytes } from '../../lib/measured-bytes.ts';
+import { recordPointSchedule } from '../lib/record-point-schedule.ts';
 import type { PointWork } from './point-steps.ts';
 import { policyOf } from '../../../src/ledger/protection/policy.ts';
 
@@ -27,37 +29,56 @@ export async function preparePoint(work: PointWork, apps: readonly App[]): Promi
   mustHaveRoom(work, needs);
   for (const app of apps)
     for (const volume of volumesOfJob(localPeer.view(), app, job)) {
-      if (await sendFirstPass(work, { app, volume })) continue;
-      // The estimate ignores compression, so in an older cluster it could refuse a `catalogue:update` that always worked.
-      if (!policyOf(localPeer.view()).hasBackups) continue;
+      const failures: string[] = [];
+      if (await sendFirstPass(work, { app, volume }, failures)) continue;
       const bytes = await archiveBytes(work, { app, volume });
+      const why = `. No restic repository can take "${volume.name}"${failures.length > 0 ? `: ${failures.at(-1)}` : `. ${USB_HINT}`}`;
       // The volume's host packs the archive, and keeps it until it is sent.
-      mustHaveRoom(work, [{ host: volume.place.peer, bytes, disk: 'blobs' }]);
+      mustHaveRoom(work, [{ host: volume.place.peer, bytes, disk: 'blobs' }], why);
       needs.push({ host: hostForBackup(volume, localPeer.peers()), bytes, disk: 'blobs' });
+      mustHaveRoom(work, needs, why);
     }
-  mustHaveRoom(work, needs);
 }
 
-/** Returns false if the volume needs an archive. A failed run raises the schedule's usual alarm. */
-async function sendFirstPass(
-  { localPeer, backups, job, signal }: PointWork,
-  owned: OwnedVolume,
-): Promise<boolean> {
-  for (const schedule of snapshotSchedules(localPeer.view(), owned)) {
+/**
+ * Returns false if the volume needs an archive. A failed run of the volume's own schedule raises its usual alarm.
+ * @param failures receives the reason for each repository that could not take the volume
+ */
+async function sendFirstPass(work: PointWork, owned: OwnedVolume, failures: string[]): Promise<boolean> {
+  const { localPeer, backups, job, signal } = work;
+  const isDone = (schedule: BackupSchedule): boolean => isPrepared(localPeer.view(), schedule, job.number);
+  const schedules = snapshotSchedules(localPeer.view(), owned);
+  if (schedules.some(isDone)) return true;
+  for (const schedule of schedules) {
     signal.throwIfAborted();
-    const isDone = (): boolean => isPrepared(localPeer.view(), schedule, job.number);
-    if (!isDone() && mayReach(localPeer.peers(), hostOfTarget(schedule.target)))
-      await backups.run(schedule.id, job.number);
-    if (isDone()) return true;
+    const obstacle = !mayReach(localPeer.peers(), hostOfTarget(schedule.target))
+      ? 'The host with its backups is not reachable'
+      : isPointSchedule(schedule)
+        ? await recordPointSchedule(work, schedule)
+        : null;
+    const run = obstacle === null ? await backups.run(schedule.id, job.number) : null;
+    if (isDone(schedule)) return true;
+    const error = obstacle ?? localPeer.view().backups.runs.find(({ id }) => id === run)?.error;
+    if (error != null) failures.push(error);
   }
   return false;
 }
 
-/** Assumes files that do not compress, such as photos. If measuring takes too long, an earlier archive is the guess. */
-async function archiveBytes({ volumes }: PointWork, { app, volume }: OwnedVolume): Promise<number> {
-  const { bytes } = await volumes.status({ app: app.id, volume: volume.id });
+/** Assumes files that do not compress, such as photos. The app runs while this waits for the volume's size. */
+async function archiveBytes({ localPeer, volumes, signal }: PointWork, owned: OwnedVolume): Promise<number> {
+  const { app, volume } = owned;
+  const view = localPeer.view();
   const last = backupsInReach(app).find((each) => each.volume === volume.id)?.bytes;
-  return bytes ?? last ?? 0;
+  const disk = localPeer.peers().find(({ peer }) => peer === volume.place.peer)?.facts?.disk;
+  const bytes =
+    (await measuredBytes(volumes, owned, signal)) ??
+    snapshotSize(view, owned) ??
+    last ??
+    (disk && usedOnVolumesDisk(disk));
+  if (bytes === undefined)
+    throw new PlatformError('unavailable', `The size of the volume "${volume.name}" is unknown`);
+  // In an older cluster, a strict estimate could refuse a `catalogue:update` that always worked.
+  return policyOf(view).hasBackups ? bytes : Math.min(last ?? Infinity, bytes / COMPRESSION_MAX);
 }
 
 /** A restore unpacks the old files beside the present ones. */
@@ -71,7 +92,7 @@ function restoreNeeds({ localPeer, job }: PointWork, app: App): readonly Need[] 
   });
 }
 
-function mustHaveRoom({ localPeer }: PointWork, needs: readonly Need[]): void {
+function mustHaveRoom({ localPeer }: PointWork, needs: readonly Need[], why = ''): void {
   for (const { peer, facts } of localPeer.peers()) {
     if (facts?.disk === undefined) continue;
     const { freeMiB, volumesFreeMiB = freeMiB } = facts.disk;
@@ -83,7 +104,7 @@ function mustHaveRoom({ localPeer }: PointWork, needs: readonly Need[]): void {
       if (mib > free)
         throw new PlatformError(
           'disk_full',
-          `"${facts.name}" has ${free} MiB free, but needs about ${mib} MiB for a copy of the volumes`,
+          `"${facts.name}" has ${free} MiB free, but needs about ${mib} MiB for a copy of the volumes${why}`,
         );
     }
   }

@@ -45,8 +45,9 @@ export function nextCheck(
   const passed = last?.passed ?? 0;
   if (last?.error === null && Math.abs(now - last.at) < CHECK_EVERY_MS) return { subset: null, passed };
   const bytes =
-    view.backups.runs.find(({ file }) => file !== null && repositoryOfFile(file) === repository)?.file
-      ?.bytes ?? 0;
+    view.backups.runs.find(
+      (run) => run.schedule === schedule && run.file !== null && repositoryOfFile(run.file) === repository,
+    )?.file?.bytes ?? 0;
   const target = view.backups.schedules.get(schedule)?.target;
   const isOverUplink = target !== undefined && isOfficeTarget(target);
   const parts = isOverUplink ? PARTS_MAX : Math.min(PARTS_MAX, Math.max(1, Math.ceil(bytes / PART_BYTES)));

@@ -1,6 +1,7 @@
 import { backupRunsOf } from '../../ledger/backups/backup-duties.ts';
 import { isOfficeTarget } from '../../ledger/backups/backup-sites.ts';
 import type { BackupRun, BackupSchedule } from '../../ledger/backups/backup-types.ts';
+import { isPointSchedule } from '../../ledger/backups/point-schedules.ts';
 import { needsRun } from '../../ledger/restore-points/points.ts';
 import type { View } from '../../ledger/view.ts';
 import { nextTick } from '../../dynos/schedule/schedule.ts';
@@ -9,6 +10,7 @@ const FAILURES_KEPT = 10;
 
 /** Runs for restore points displace no others. They go once no point needs them, and a newer good run exists. */
 export function expiredOfSchedule(view: View, schedule: BackupSchedule): readonly BackupRun[] {
+  if (isPointSchedule(schedule)) return expiredOfPoints(view, schedule);
   const { id, keep, subject, target } = schedule;
   const runs = backupRunsOf(view, id);
   const app = subject.type === 'cluster' ? undefined : view.apps.get(subject.app);
@@ -22,6 +24,23 @@ export function expiredOfSchedule(view: View, schedule: BackupSchedule): readonl
     ).filter((run) => !spared.includes(run)),
     ...runs.filter((run) => run.point !== undefined && run.serial < newest && !needsRun(app, run)),
   ];
+}
+
+/** The cluster's backups have the same volume, so no snapshot need outlast its point. Other runs age with those backups. */
+function expiredOfPoints(
+  view: View,
+  { id, keep, subject, repository }: BackupSchedule,
+): readonly BackupRun[] {
+  const app = subject.type === 'cluster' ? undefined : view.apps.get(subject.app);
+  const runs = backupRunsOf(view, id);
+  const ofCluster = view.backups.runs.filter(
+    ({ error, file }) =>
+      error === null && file?.snapshots !== undefined && file.snapshots.repository === repository,
+  );
+  return runs.filter((run) => {
+    if (run.point !== undefined) return app?.hasEnded === true || (app !== undefined && !needsRun(app, run));
+    return ofCluster.filter(({ at }) => at > run.at).length >= Math.min(keep, Math.max(1, ofCluster.length));
+  });
 }
 
 /** The last good run between each two scheduled times, for `keep` such periods. `runs` are newest first. */

@@ -16,8 +16,8 @@ import type { PeerFacts } from '../../facts.ts';
 import { failedCheck } from '../../ledger/backups/failed-backups.ts';
 import { schedulesOf } from '../../ledger/protection/opt-outs.ts';
 import { homeOf } from '../../ledger/volumes/home-of.ts';
-import { isInClusterBackup } from '../backups/cluster-cover.ts';
-import { snapshotSize } from '../volumes/size-guesses.ts';
+import { isInClusterBackup } from '../../ledger/backups/cluster-cover.ts';
+import { snapshotSize } from '../../lib/limits/size-guesses.ts';
 
 /**
  * The hosts for a volume's backups. There is a second while the first is drained, because a drain may end with a removal.

@@ -11,10 +11,11 @@ import type { View } from '../../ledger/view.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { backupHosts, isLeftToCluster, isOutgrown, outsideModel } from './backup-targets.ts';
-import { type Room, USB_HINT } from './room.ts';
+import type { Room } from './room.ts';
+import { USB_HINT } from '../../lib/limits/disk-reserve.ts';
 import type { PeerId } from '../../ids.ts';
 import { homeOf } from '../../ledger/volumes/home-of.ts';
-import { coveringSchedules, runsWith } from '../backups/cluster-cover.ts';
+import { coveringSchedules, runsWith } from '../../ledger/backups/cluster-cover.ts';
 import { type DataSubject, dynosOn, type Finding, isNew, isOfServer, liveHost, type Sight } from './sight.ts';
 import { standingOf } from '../../ledger/backups/proofs.ts';
 

@@ -7,15 +7,11 @@ import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { backupRoomMiB, copyRoomMiB, GROWTH } from '../../lib/limits/disk-reserve.ts';
 import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
 import { liveHost, type Sight } from './sight.ts';
-import { snapshotSize, usedOnVolumesDisk } from '../volumes/size-guesses.ts';
+import { snapshotSize, usedOnVolumesDisk } from '../../lib/limits/size-guesses.ts';
 import type { View } from '../../ledger/view.ts';
 import type { BackupSchedule } from '../../ledger/backups/backup-types.ts';
 
 type RoomSight = Pick<Sight, 'view' | 'peers' | 'bytesOf' | 'isMeasuring'>;
-
-/** The way out for data whose backups fit on no host. */
-export const USB_HINT =
-  'Mount a USB disk or a share, and run `kith backups:schedule cluster --to /mnt/usb/kith`';
 
 /** The hosts' free space, less what unfinished first copies and backups will take. */
 export class Room {

@@ -86,6 +86,7 @@ const schedule = z.object({
   without: z.array(z.object({ app, name })).optional(),
   isEnded: z.boolean(),
   isInherited: z.literal(true).exactOptional(),
+  isForPoints: z.literal(true).exactOptional(),
   isRetired: z.literal(true).exactOptional(),
   firstAt: count.exactOptional(),
 });

@@ -37,6 +37,8 @@ export type BackupSchedule = {
   readonly isEnded: boolean;
   /** The cluster's policy may change it. Absent once a user has made or ended it. */
   readonly isInherited?: true;
+  /** It only holds the snapshots of restore points: see point-schedules.ts. */
+  readonly isForPoints?: true;
   /** Its app has ended, so it is in the view only while it has runs. */
   readonly isRetired?: true;
   /** The first backup waits until then, in wall ms. */

@@ -1,12 +1,27 @@
+import { dequal } from 'dequal';
 import type { CommandOf } from '../command.ts';
 import { draftRef } from '../draft-ref.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { backupRunsOf } from './backup-duties.ts';
+import { isSamePlace } from './describe-backup.ts';
+import { pointSchedules } from './point-schedules.ts';
 import { proofKey, proofParents } from './fold-proofs.ts';
 
-export function scheduleBackup(
+export function scheduleBackup(fold: Fold, command: CommandOf<'backup.schedule'>): readonly OpDraft[] {
+  const { subject, target, repository, passphrase } = command.schedule;
+  // Restore points in the cluster's target must get its new access key.
+  const followers = (subject.type === 'cluster' ? pointSchedules(fold.view.backups) : []).flatMap((each) => {
+    const next = { ...each, target, ...(each.repository === repository && { passphrase }) };
+    return isSamePlace(each.target, target) && !dequal(each, next) ? next : [];
+  });
+  return [command, ...followers.map((schedule) => ({ ...command, schedule }))].flatMap((each) =>
+    scheduleDrafts(fold, each),
+  );
+}
+
+function scheduleDrafts(
   { state, view }: Fold,
   { schedule, isByPolicy }: CommandOf<'backup.schedule'>,
 ): readonly OpDraft[] {

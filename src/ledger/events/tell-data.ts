@@ -1,6 +1,7 @@
 import type { OpBodyOf } from '../op.ts';
 import type { BackupOutcome, BackupSchedule } from '../backups/backup-types.ts';
 import type { Telling } from './event-types.ts';
+import { isPointSchedule } from '../backups/point-schedules.ts';
 import { added, change, did, forViewers, tell, turned, type Tellers } from './words.ts';
 
 const succeeded = tell('backup', 'good');
@@ -73,7 +74,8 @@ export const DATA_TELLERS = {
   'history.report': null,
 } satisfies Partial<Tellers>;
 
-function tellSchedule({ schedule }: { readonly schedule: BackupSchedule }): Telling {
+function tellSchedule({ schedule }: { readonly schedule: BackupSchedule }): Telling | null {
+  if (isPointSchedule(schedule)) return null;
   const { id, isEnded, isInherited } = schedule;
   return change`${isEnded ? 'Ended the' : 'Scheduled'} backups of ${{ schedule: id }}${isInherited ? BY_POLICY : ''}`;
 }

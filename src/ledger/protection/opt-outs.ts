@@ -4,6 +4,7 @@
  */
 import { dequal } from 'dequal';
 import type { BackupSchedule, BackupSubject } from '../backups/backup-types.ts';
+import { isPointSchedule } from '../backups/point-schedules.ts';
 import type { View } from '../view.ts';
 import type { Volume } from '../volumes/volume-types.ts';
 
@@ -27,10 +28,12 @@ export function backupChoice(view: Pick<View, 'backups'>, subject: BackupSubject
   return chosen.every(({ isEnded }) => isEnded) ? 'off' : 'own';
 }
 
-/** Includes those that have ended. */
+/** Includes those that have ended, but not those of restore points. */
 export function schedulesOf(
   { backups }: Pick<View, 'backups'>,
   subject: BackupSubject,
 ): readonly BackupSchedule[] {
-  return [...backups.schedules.values()].filter((each) => dequal(each.subject, subject));
+  return [...backups.schedules.values()].filter(
+    (each) => dequal(each.subject, subject) && !isPointSchedule(each),
+  );
 }

@@ -65,3 +65,7 @@ export function reserveWarnings(host: PeerFacts | null): readonly string[] {
     `The disk of "${host.name}" has only its reserve left, so copies and scheduled backups to it may stop. Free some space there`,
   ];
 }
+
+/** The way out for data whose backups fit on no host. */
+export const USB_HINT =
+  'Mount a USB disk or a share, and run `kith backups:schedule cluster --to /mnt/usb/kith`';

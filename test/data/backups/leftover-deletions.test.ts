@@ -39,7 +39,11 @@ test.for([
   vi.stubEnv('PATH', `${disk.dir}:${process.env['PATH']}`);
   onTestFinished(() => void vi.unstubAllEnvs());
   using _ = vi.spyOn(Restic.prototype, 'run').mockRejectedValue(new Error('restic has started'));
-  const resticWorkspace = { noted: async () => [], use: (_signal: unknown, work: () => unknown) => work() };
+  const resticWorkspace = {
+    noted: async () => [],
+    isShared: () => false,
+    use: (_signal: unknown, work: () => unknown) => work(),
+  };
   const parts = { ...volumeStage().parts, dir: { path: disk.dir }, resticWorkspace };
   const [repository, job] = [{ name: NAME, target: { type: 'peer', peer: A } }, { signal: parts.closing }];
   await expect(makeSnapshot(parts as never, repository as never, disk.dir, job as never)).rejects.toThrow(

@@ -198,6 +198,14 @@ test('removes a snapshot only if this host wrote it and never recorded it', asyn
   for (const id of [recorded, unrecorded]) await parts.resticWorkspace.note('shared', `snapshots/${id}`);
   const view = () => ({ backups: { runs: [{ file: { name: 'shared', sha256: recorded, restic: {} } }] } });
   const files = openFiles(parts, { target, name: 'shared', passphrase: null }, signal);
-  await removeUnrecorded({ ...parts, localPeer: { view } } as unknown as BackupParts, 'shared', files);
+  const remove = () =>
+    removeUnrecorded({ ...parts, localPeer: { view } } as unknown as BackupParts, 'shared', files);
+  using _ = parts.resticWorkspace.claim('shared');
+  // Another backup may be about to record it.
+  const other = parts.resticWorkspace.claim('shared');
+  await remove();
+  expect(await readdir(folder)).toHaveLength(3);
+  other[Symbol.dispose]();
+  await remove();
   expect((await readdir(folder)).toSorted()).toEqual([recorded, foreign]);
 });

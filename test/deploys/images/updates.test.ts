@@ -103,7 +103,7 @@ beforeEach(async () => {
     ...store,
     localPeer,
     volumes,
-    backups: { run: recordBackup },
+    backups: { whyNoRestic: async () => null, run: recordBackup },
     readCatalogue: async () => [],
   });
   volumeBytes = 2 ** 40;

@@ -10,6 +10,8 @@ import { expiredOfSchedule } from '../../../src/data/backups/retention.ts';
 import type { BackupId, BlobId, OpId, PeerId, VolumeId } from '../../../src/ids.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
+import { activeBackupSchedules, backupRunsOf } from '../../../src/ledger/backups/backup-duties.ts';
+import { pointSchedules, withoutOthersPoints } from '../../../src/ledger/backups/point-schedules.ts';
 import type { Command } from '../../../src/ledger/command.ts';
 import { FORMAT } from '../../../src/ledger/format.ts';
 import { runningImage } from '../../../src/ledger/images/running-image.ts';
@@ -20,7 +22,7 @@ import { unfinishedUpdates } from '../../../src/monitoring/problems/checks/unfin
 import { as, letIn, tokenFor } from '../../api/callers.ts';
 import { startApi, type Harness } from '../../api/harness.ts';
 import { fakeWorld, runKith, type Ran } from '../../cli/run-kith.ts';
-import { blobId, slugOf, WEB } from '../../ledger/builders.ts';
+import { blobId, sealed, slugOf, WEB } from '../../ledger/builders.ts';
 import { policyOf } from '../../../src/ledger/protection/policy.ts';
 
 const POINTS = '/kith/apps/wiki/restore-points';
@@ -118,7 +120,7 @@ async function work(
   const parts = {
     localPeer: api.localPeer,
     volumes: { store, restoreBackup, status: async () => ({ bytes: 2 ** 40, doing: null }), ...faults },
-    backups: { run: snapshot, restoreVolume: fail },
+    backups: { run: snapshot, restoreVolume: fail, whyNoRestic: async () => null },
     addons: { dump: fail, restore: fail, serverApp: () => null },
     dumps: { store: fail, open: fail },
   };
@@ -250,11 +252,72 @@ test("a point's snapshot follows a pass beside the running app, and neither expi
   expect(expired()).toEqual([nightly, first?.id]);
 });
 
-test('without the policy, tries an archive that fits only when compressed', async () => {
+test.for([
+  [200_000, 1],
+  [10_000, 0],
+] as const)(
+  'without the policy, %i MiB free get %i archives of a TiB, which may compress',
+  async ([freeMiB, count]) => {
+    api.localPeer.statuses.length = 0;
+    api.localPeer.announce({ format: FORMAT, disk: { freeMiB, totalMiB: 2_000_000 } });
+    await update();
+    expect([archives.size, isRunning()]).toEqual([count, true]);
+  },
+);
+
+test('waits for the size of a volume before it decides on an archive', async () => {
+  write({ type: 'protection.set', policy: { ...policyOf(api.localPeer.view()), hasBackups: true } });
   api.localPeer.statuses.length = 0;
-  api.localPeer.announce({ format: FORMAT, disk: { freeMiB: 10_000, totalMiB: 2_000_000 } });
-  await update();
-  expect(archives.size).toBe(1);
+  api.localPeer.announce({ format: FORMAT, disk: { freeMiB: 10_000, totalMiB: 10_001 } });
+  const answers = [{ bytes: 1, isMeasuring: true }, { bytes: 2 ** 40 }];
+  await api.call('POST', POINTS, {});
+  await work({ status: async () => ({ bytes: null, ...answers.shift(), doing: null }) });
+  expect(app().restorePoints?.job?.error).toContain('has 10000 MiB free');
+});
+
+test("a point in the cluster's repository is a backup of its volume alone, and ends with the point", async () => {
+  const target = {
+    type: 's3',
+    url: 'https://s3.invalid/b',
+    region: 'r',
+    keyId: 'old',
+    secret: sealed('s'),
+  } as const;
+  const cluster = {
+    id: 'abcdef01',
+    subject: { type: 'cluster' },
+    target,
+    cron: '0 3 * * *',
+    zone: 'UTC',
+    keep: 1,
+    passphrase: sealed('p'),
+    repository: REPOSITORY,
+    isEnded: false,
+  } as const;
+  const common = { peer: api.localPeer.self, at: Date.now() };
+  const part = { ...common, id: blobId('part'), volume, bytes: 1, restic: { folder: 'f', sentBytes: 1 } };
+  const snapshots = { repository: REPOSITORY, list: [part] };
+  const file = { name: 'kith-a', sha256: blobId('a'), bytes: 1, passphrase: null, snapshots };
+  write({ type: 'backup.schedule', schedule: cluster });
+  write({ type: 'backup.run', outcome: { ...common, schedule: cluster.id, attempts: 1, file, error: null } });
+  await api.call('POST', POINTS, {});
+  const point = await work();
+  const view = () => api.localPeer.view();
+  const own = () => pointSchedules(view().backups)[0]!;
+  expect([archives.size, own().subject, activeBackupSchedules(view())]).toEqual([
+    0,
+    { type: 'volume', app: app().id, name: 'data' },
+    [cluster],
+  ]);
+  expect([backupRunsOf(view(), cluster.id).length, expiredOfSchedule(view(), cluster)]).toEqual([1, []]);
+  const expired = () => expiredOfSchedule(view(), own()).map((run) => run.file?.restic?.folder);
+  expect(expired()).toEqual(['running']);
+  const parents = (id: string) => withoutOthersPoints(view(), { app: app().id, volume: id as VolumeId });
+  expect([parents(volume).length, parents('another').length]).toEqual([3, 1]);
+  write({ type: 'backup.schedule', schedule: { ...cluster, target: { ...target, keyId: 'new' } } });
+  expect(own().target).toMatchObject({ keyId: 'new' });
+  write({ type: 'point.forget', id: point });
+  expect(expired()).toEqual(['stopped', 'running']);
 });
 
 test('refuses an archive that cannot fit', async () => {

@@ -9,6 +9,7 @@ import type { FillFolder } from '../../../../src/interfaces/volumes.ts';
 import { scheduledCopy } from '../../../../src/ledger/backups/copies.ts';
 import { isSamePlace } from '../../../../src/ledger/backups/describe-backup.ts';
 import { snapshotsOf } from '../../../../src/ledger/backups/snapshots.ts';
+import { isPointSchedule } from '../../../../src/ledger/backups/point-schedules.ts';
 import { storedBackups } from '../../../../src/ledger/backups/stored-backups.ts';
 import { keepsHistory } from '../../../../src/ledger/wal-history/history-duties.ts';
 import type { View } from '../../../../src/ledger/view.ts';
@@ -45,7 +46,9 @@ export async function restoreData(
   notes: string[],
 ): Promise<Pick<Succession, 'copies' | 'recoveries'>> {
   const { view, listing, inline, wantsNewest, isPartial, onStep } = asked;
-  const backups = storedBackups(view).filter(({ schedule }) => isSamePlace(schedule.target, listing.target));
+  const backups = storedBackups(view).filter(
+    ({ schedule }) => isSamePlace(schedule.target, listing.target) && !isPointSchedule(schedule),
+  );
   const own = backups.find(({ file }) => file.name === asked.own);
   if (own === undefined) throw new Error('The restored ledger lacks its own backup');
   try {

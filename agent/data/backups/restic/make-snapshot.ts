@@ -2,6 +2,7 @@ import { snapshotsBy } from '../../../../src/data/backups/snapshot-parents.ts';
 import type { StillResult } from '../../../../src/interfaces/still-trees.ts';
 import type { VolumeRef } from '../../../../src/interfaces/volumes.ts';
 import type { BackupFile, BackupRun } from '../../../../src/ledger/backups/backup-types.ts';
+import { withoutOthersPoints } from '../../../../src/ledger/backups/point-schedules.ts';
 import type { BackupParts } from '../parts.ts';
 import type { BackupJob } from '../running-backups.ts';
 import { mustFit } from '../target-room.ts';
@@ -43,7 +44,9 @@ export function makeSnapshot(
     const isVolume = typeof ref !== 'string' && 'volume' in ref;
     const parent = [
       ...(last?.peer === localPeer.self && last.file !== null ? [last.file] : []),
-      ...(isVolume ? snapshotsBy(localPeer.view().backups.runs, name, ref.volume, localPeer.self) : []),
+      ...(isVolume
+        ? snapshotsBy(withoutOthersPoints(localPeer.view(), ref), name, ref.volume, localPeer.self)
+        : []),
     ].find(({ sha256 }) => stored.some((each) => each.name === sha256));
     let sentBytes = 0;
     const beforeWrite = async (file: string, bytes: number): Promise<void> => {

@@ -3,6 +3,7 @@ import { explain } from '../../../../src/errors.ts';
 import { BACKUP_ERROR_LENGTH_MAX } from '../../../../src/ledger/backups/backup-bodies.ts';
 import { isOfficeTarget } from '../../../../src/ledger/backups/backup-sites.ts';
 import { shortBackupId } from '../../../../src/ledger/backups/describe-backup.ts';
+import { pointSchedules } from '../../../../src/ledger/backups/point-schedules.ts';
 import { BY_KITH } from '../../../lib/by-kith.ts';
 import { type BackupParts, isReadOnly } from '../parts.ts';
 import { openFiles } from './open-files.ts';
@@ -29,10 +30,12 @@ export async function removeUnrecorded(
   files: RepositoryFiles,
   notes: string = name,
 ): Promise<void> {
+  const noted = await resticWorkspace.noted(notes, 'snapshots');
+  if (resticWorkspace.isShared(name)) return;
   const recorded = new Set(
     snapshotsIn(localPeer.view(), name).map(({ file }) => `snapshots/${file?.sha256}`),
   );
-  for (const file of await resticWorkspace.noted(notes, 'snapshots')) {
+  for (const file of noted) {
     if (resticWorkspace.heldSnapshots.has(file)) continue;
     if (!recorded.has(file)) await files.remove(file);
     await resticWorkspace.dropNote(notes, file);
@@ -81,8 +84,10 @@ export async function keepUp(
   try {
     await withRestic(parts, repository, signal, async (restic) => {
       const stored = new Set((await restic.files.list('snapshots')).map((each) => each.name));
+      // The snapshots of restore points come and go meanwhile, and a restored ledger lists some that have expired.
+      const ofPoints = new Set(pointSchedules(localPeer.view().backups).map(({ id }) => id));
       const missing = snapshotsIn(localPeer.view(), name).filter(
-        ({ file }) => !stored.has(file?.sha256 ?? ''),
+        (run) => !ofPoints.has(run.schedule) && !stored.has(run.file?.sha256 ?? ''),
       );
       // restic repacks every small file that has lost a part. After each backup, that would outweigh a site's changes.
       if (subset === null && isOfficeTarget(repository.target)) await restic.run(['prune', NO_REPACK]);

@@ -27,6 +27,7 @@ export class ResticWorkspace {
   /** The change times of cached files that were found intact. */
   #intact = new Map<string, number>();
   #users = 0;
+  readonly #claims = new Set<{ readonly repository: string | undefined }>();
 
   constructor(dataDir: string) {
     this.cache = join(dataDir, 'restic', 'cache');
@@ -47,6 +48,18 @@ export class ResticWorkspace {
       this.#users -= 1;
       if (this.#users === 0) await this.#turns.run(signal, () => this.#trim()).catch(() => undefined);
     }
+  }
+
+  /** Hold this from before a backup until its snapshots are recorded. Restore points share the cluster's repository. */
+  claim(repository: string | undefined): Disposable {
+    const claim = { repository };
+    this.#claims.add(claim);
+    return { [Symbol.dispose]: () => void this.#claims.delete(claim) };
+  }
+
+  /** Whether a noted snapshot may belong to another backup that is still running on this host. */
+  isShared(repository: string): boolean {
+    return [...this.#claims].filter((each) => each.repository === repository).length > 1;
   }
 
   /** Removes cached files that a kill or a power cut has damaged. Each is named by the SHA-256 of its content. */

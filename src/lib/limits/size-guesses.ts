@@ -5,6 +5,9 @@ import { storedBackups } from '../../ledger/backups/stored-backups.ts';
 import type { View } from '../../ledger/view.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 
+/** A first archive is assumed to shrink this well, so that a guess rarely refuses one that fits. */
+export const COMPRESSION_MAX = 10;
+
 /** What restic counted in the volume's newest snapshot. One that a restore found has no count. */
 export function snapshotSize(view: View, { app, volume }: OwnedVolume): number | null {
   for (const stored of storedBackups(view)) {
