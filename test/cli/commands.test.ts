@@ -621,6 +621,22 @@ const CASES: readonly {
     says: 'Removing pi-1... done\n',
   },
   {
+    line: 'peers:remove pi-2 --confirm pi-2',
+    api: {
+      'GET /kith/peers/pi-2': peerOf({
+        name: 'pi-2',
+        live_copies: [{ app: 'blog', name: 'data', is_unverified: true }],
+      }),
+      'POST /kith/apps/blog/volumes/data/live-copy/verifications': { started_at: '2027-01-01T00:00:00.000Z' },
+      'GET /kith/apps/blog/volumes': [
+        { name: 'data', live_copy: { verification: { verified_at: '2027-01-01T00:00:00.000Z' } } },
+      ],
+      'DELETE /kith/peers/peer-a': peerOf(),
+    },
+    status: 0,
+    says: /not been verified since it moved.*Verifying data of .*blog... done\nRemoving pi-2... done/s,
+  },
+  {
     line: 'peers:remove pi-1',
     api: { 'GET /kith/peers/pi-1': peerOf() },
     status: 2,
