@@ -92,7 +92,7 @@ export function backupResource(view: View, schedule: BackupSchedule, run: Backup
     error,
     file: file?.name ?? null,
     bytes: file?.bytes ?? null,
-    sealed: file?.passphrase != null,
+    sealed: file?.passphrase != null && schedule.isForPoints !== true,
     created_at: isoTime(run.at),
   };
 }

@@ -6,6 +6,7 @@ import { runPointJob } from '../../../agent/deploys/updates/point-job.ts';
 import type { PointParts } from '../../../agent/deploys/updates/point-steps.ts';
 import { runCli } from '../../../cli/lib/line/run-cli.ts';
 import { mustFindApp } from '../../../src/api/app.ts';
+import { backupResource } from '../../../src/api/data/backup.ts';
 import { expiredOfSchedule } from '../../../src/data/backups/retention.ts';
 import type { BackupId, BlobId, OpId, PeerId, VolumeId } from '../../../src/ids.ts';
 import { PlatformError } from '../../../src/errors.ts';
@@ -312,6 +313,9 @@ test("a point in the cluster's repository is a backup of its volume alone, and e
   expect([backupRunsOf(view(), cluster.id).length, expiredOfSchedule(view(), cluster)]).toEqual([1, []]);
   const expired = () => expiredOfSchedule(view(), own()).map((run) => run.file?.restic?.folder);
   expect(expired()).toEqual(['running']);
+  const [saved] = backupRunsOf(view(), own().id);
+  const inRepository = { ...saved!, file: { ...saved!.file!, passphrase: cluster.passphrase } };
+  expect(backupResource(view(), own(), inRepository).sealed).toBe(false);
   const parents = (id: string) => withoutOthersPoints(view(), { app: app().id, volume: id as VolumeId });
   expect([parents(volume).length, parents('another').length]).toEqual([3, 1]);
   write({ type: 'backup.schedule', schedule: { ...cluster, target: { ...target, keyId: 'new' } } });

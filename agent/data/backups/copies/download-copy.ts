@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import type { CopyPart, DataSource } from '../../../../src/interfaces/backups.ts';
+import { isPointSchedule } from '../../../../src/ledger/backups/point-schedules.ts';
 import { packedFolder } from '../../lib/volume-tar.ts';
 import { entryIn } from '../../lib/entry-in.ts';
 import { sealStream } from '../age.ts';
@@ -20,7 +21,10 @@ export function downloadCopy(parts: BackupParts, source: DataSource, part: CopyP
   if (restic === undefined && snapshots === undefined) return readBackup(parts, source.stored);
   const archive =
     snapshots === undefined ? readCopy(parts, source, null) : wholeArchive(parts, source.stored);
-  return passphrase === null ? archive : sealedOnceReadable(archive, openPassphrase(parts, passphrase));
+  // The app's people may download their restore points, but do not know the cluster's passphrase.
+  return passphrase === null || isPointSchedule(source.stored.schedule)
+    ? archive
+    : sealedOnceReadable(archive, openPassphrase(parts, passphrase));
 }
 
 /** The seal's header would start the response, and a failure of restic could then no longer be reported. */
