@@ -28,6 +28,7 @@ const folderService: PeerService<{ readonly path: string }, FolderCheck> = {
 
 export type FolderServices = {
   readonly watch: HostFolders;
+  readonly sight: FolderWatch['sight'];
   readonly check: LocalPeer['checkFolder'];
   /** Starts to watch this host's folders, and to answer other peers. */
   readonly serve: (localPeer: Pick<LocalPeer, 'command'>) => void;
@@ -64,6 +65,7 @@ export async function openFolders(
   };
   return {
     watch,
+    sight: (name) => watch.sight(name),
     check: (peer, path) =>
       peer === mesh.self
         ? watch.check(path)

@@ -1,5 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { encodeRaw, rawOf } from '../../src/api/files/raw-path.ts';
 import { fetchBackup, saveBackup, outputFile, parseAppAndName } from '../lib/data/backups.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { copyPath, PATH_FLAG } from '../lib/data/copies.ts';
@@ -17,6 +18,7 @@ export default defineCommand({
     output: { short: 'o', value: 'FILE', summary: 'file to write' },
     path: PATH_FLAG,
     volume: { value: 'APP/NAME', summary: 'only this volume of a backup of the cluster' },
+    folder: { value: 'NAME', summary: 'only this host folder of a backup of the cluster' },
   },
   details:
     'A volume or folder comes as a .tar.zst, also from restic or a live copy. A single file comes as it is. A restore point or a destroyed app comes as a folder with its volumes and databases. A sealed backup stays sealed unless you download only a part: open it with `kith cluster:restore FILE` or `age -d`.',
@@ -28,6 +30,16 @@ export default defineCommand({
     const { api, args, flags } = context;
     const file = outputFile(flags.output, args.file);
     if (file === undefined) throw new UsageError('No file specified', 'Add -o FILE');
+    if (flags.folder !== undefined) {
+      if (flags.volume !== undefined)
+        throw new UsageError('Expected either --volume or --folder', 'Download them one after the other');
+      const source = encodeURIComponent(`backup.${args.backup.toLowerCase()}.folder.${flags.folder}`);
+      return saveBackup(
+        context,
+        `/kith/file-sources/${source}/content?path=${encodeRaw(rawOf(flags.path ?? ''))}`,
+        file,
+      );
+    }
     const volume = flags.volume === undefined ? null : parseAppAndName('--volume', flags.volume);
     const query = new URLSearchParams({
       ...(volume && { app: volume.app, volume: volume.name }),

@@ -6,6 +6,7 @@ import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { COPY_MS, volumesPath } from '../lib/data/volumes.ts';
 import { copyPath, type ListedCopy, PATH_FLAG, wrongCopy } from '../lib/data/copies.ts';
+import { restoreFolder } from '../lib/data/folders.ts';
 import { restoreTrashed } from '../lib/data/addon-trash.ts';
 import type { Context } from '../lib/line/context.ts';
 import {
@@ -21,6 +22,8 @@ export default defineCommand({
   flags: {
     into: { value: 'APP/NAME', summary: 'database or volume to overwrite (default: the original)' },
     path: PATH_FLAG,
+    folder: { value: 'NAME', summary: 'add the missing files of this host folder' },
+    overwrite: { kind: 'boolean', summary: 'with --folder, also replace the files in --path' },
     reset: { kind: 'boolean', summary: 'also drop tables and other objects that the backup lacks' },
     app: { short: 'a', value: 'APP', summary: 'app that gets a destroyed or kept database' },
     database: { value: 'NAME', summary: "database to take from a server's kept data" },
@@ -29,15 +32,17 @@ export default defineCommand({
     confirm: confirmFlag('NAME', 'name of the database or volume, to confirm'),
   },
   details:
-    'The backup is fetched and verified first, so a damaged one changes nothing. Replaced files stay in the trash on their host for a week. A destroyed app, volume or add-on is created again. A kept database is loaded into a new add-on. From a backup of the cluster, --into restores one volume, but not a single database. If the host with the data is dead, use `kith volumes:recover`.',
+    'The backup is fetched and verified first, so a damaged one changes nothing. Replaced files stay in the trash on their host for a week. A destroyed app, volume or add-on is created again. A kept database is loaded into a new add-on. From a backup of the cluster, --into restores one volume, but not a single database, and --folder restores a host folder. That deletes nothing, and keeps no copy of what --overwrite replaces. If the host with the data is dead, use `kith volumes:recover`.',
   examples: [
     'kith backups:restore k3xq7m2a',
     'kith backups:restore k3xq7m2a --path photos/2026',
     'kith backups:restore k3xq7m2a --into staging/DATABASE',
+    'kith backups:restore k3xq7m2a --folder photos',
     'kith backups:restore site:mum --deleted',
   ],
   async run(context) {
     const { api, screen, args, flags, world } = context;
+    if (flags.folder !== undefined || flags.overwrite) return restoreFolder(context, args.backup, flags);
     const site = siteOfTarget(args.backup);
     if (site !== undefined || flags.deleted) {
       if (site === undefined || !flags.deleted || flags.reset || (flags.into ?? flags.path) !== undefined)
@@ -65,7 +70,7 @@ export default defineCommand({
     if (app === undefined) {
       throw new UsageError(
         `${backup.id} is a backup of the whole cluster`,
-        'Restore one volume with --into APP/VOLUME, or everything on a new host with `kith cluster:restore FILE`',
+        'Restore one volume with --into APP/VOLUME, a host folder with --folder NAME, or everything on a new host with `kith cluster:restore FILE`',
       );
     }
     if (into !== null && backup.type !== 'database') await mustNotBeAddon(api, backup, into);

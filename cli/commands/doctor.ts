@@ -8,7 +8,12 @@ import {
 import type { HostLoss, UplinkLoss } from '../../src/api/survival/loss-types.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import type { MissingStep } from '../../src/api/hosts/missing-steps.ts';
-import { describeAnswer, describeSubject, QUESTIONS } from '../../src/api/inventory/describe-data.ts';
+import {
+  describeAnswer,
+  describeSubject,
+  isLeftOut,
+  QUESTIONS,
+} from '../../src/api/inventory/describe-data.ts';
 import type { DataResource, PlannedSwitch } from '../../src/api/inventory/inventory-types.ts';
 import { printRuntimes } from '../lib/deploys/host-runtimes.ts';
 import { printStepsInShort } from '../lib/hosts/upgrade/print-steps.ts';
@@ -131,18 +136,21 @@ function printUplinks(screen: Screen, uplinks: readonly UplinkLoss[]): void {
 }
 
 function printData(screen: Screen, all: readonly DataResource[]): void {
-  for (const data of all.filter(({ type }) => type !== 'folder')) {
+  for (const data of all.filter((each) => !isLeftOut(each))) {
     const lines = QUESTIONS.map(({ key, title }) => {
       const { tone, word } = describeAnswer(data[key]);
       return { tone, subject: title, text: `${word} (${data[key].text})` };
     });
     printCase(screen, `Would the ${describeSubject(data)} survive?`, lines, '');
   }
-  const folders = all.filter(({ type }) => type === 'folder');
+  const folders = all.filter(isLeftOut);
   if (folders.length === 0) return;
   screen.line();
-  screen.heading('Kith neither copies nor backs up');
-  for (const folder of folders) screen.line(`The ${describeSubject(folder)}`);
+  screen.heading('Not in the backups');
+  for (const folder of folders)
+    screen.line(
+      `The ${describeSubject(folder)}. To include it: ${screen.completed(`kith folders:add ${folder.name} --backup`)}`,
+    );
 }
 
 function printSpread(screen: Screen, plan: readonly PlannedSwitch[]): void {

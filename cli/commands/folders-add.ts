@@ -1,19 +1,35 @@
-import { addFolder, printFolders } from '../lib/data/folders.ts';
+import { addFolder, printFolders, setFolderBackups } from '../lib/data/folders.ts';
+import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   args: {
     name: { is: 'required', summary: 'name of the folder in this cluster' },
-    path: { is: 'required', summary: 'absolute path on the hosts' },
+    path: { is: 'optional', summary: 'absolute path on the hosts' },
   },
-  flags: { peer: { kind: 'list', value: 'PEER', summary: 'host that has the folder' } },
+  flags: {
+    peer: { kind: 'list', value: 'PEER', summary: 'host that has the folder' },
+    backup: { kind: 'boolean', summary: "include it in the cluster's backups" },
+    'no-backup': { kind: 'boolean', summary: 'leave it out of them again' },
+  },
   details:
-    'The folder must exist and be mounted. All its hosts must have the same files, as with a NAS. Without --peer, Kith takes the only host that has the path, or all that mount the same share there. Repeat the command to add a host or to change its path.',
-  examples: ['kith folders:add films /mnt/nas/films --peer attic --peer cellar'],
+    'The folder must exist and be mounted. All its hosts must have the same files, as with a NAS. Without --peer, Kith takes the only host that has the path, or all that mount the same share there. Repeat the command to add a host or to change its path. Without a path, it only turns the backups of a known folder on or off.',
+  examples: [
+    'kith folders:add films /mnt/nas/films --peer attic --peer cellar',
+    'kith folders:add photos /mnt/disk/photos --backup',
+    'kith folders:add photos --no-backup',
+  ],
   async run(context) {
     const { args, flags, screen } = context;
-    const path = args.path.replace(/(?<=.)\/+$/, '');
-    const added = await addFolder(context, { name: args.name, path, peers: flags.peer });
+    const { name } = args;
+    const path = args.path?.replace(/(?<=.)\/+$/, '');
+    if (flags.backup && flags['no-backup'])
+      throw new UsageError('Expected either --backup or --no-backup', 'See `kith help folders:add`');
+    const named = path === undefined ? null : await addFolder(context, { name, path, peers: flags.peer });
+    const isChosen = (flags.backup || flags['no-backup']) && (named !== null || flags.peer.length === 0);
+    const added = isChosen ? await setFolderBackups(context, name, flags.backup) : named;
+    if (added === null)
+      throw new UsageError('Missing argument PATH', `For example: \`kith folders:add ${name} /mnt/${name}\``);
     if (screen.isJson) return screen.json(added);
     printFolders(screen, [added]);
     if (added.apps.length === 0)

@@ -2,7 +2,7 @@ import { printFolders } from '../lib/data/folders.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
-  details: 'Shows which hosts have each folder now, and which apps mount it.',
+  details: 'Shows which hosts have each folder now, which apps mount it, and its last backup.',
   async run({ api, screen }) {
     const folders = await api.get('/kith/folders');
     if (screen.isJson) return screen.json(folders);

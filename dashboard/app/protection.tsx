@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { describeAnswer, QUESTIONS, rankOf } from '../../src/api/inventory/describe-data.ts';
+import { describeAnswer, isLeftOut, QUESTIONS, rankOf } from '../../src/api/inventory/describe-data.ts';
 import type { DataResource } from '../../src/api/inventory/inventory-types.ts';
 import { namesOf } from '../lib/format.ts';
 import { useLists } from '../lib/resource.ts';
@@ -14,8 +14,8 @@ export function Protection({ apps, overview }: GroupProps): VNode {
     { everyMs: 15_000, version: overview.peers.map(({ state }) => state).join() },
   );
   if (error !== null || data === null) return <p class="muted">{error?.message ?? 'Loading…'}</p>;
-  const folders = data.filter(({ type }) => type === 'folder');
-  const managed = data.filter(({ type }) => type !== 'folder');
+  const folders = data.filter(isLeftOut);
+  const managed = data.filter((each) => !isLeftOut(each));
   const isServer = apps.some((app) => app.database_server);
   return (
     <>
@@ -25,7 +25,10 @@ export function Protection({ apps, overview }: GroupProps): VNode {
         <p>{isServer ? 'See the apps that use this server' : 'No volumes or databases'}</p>
       )}
       {folders.length > 0 && (
-        <Notice tone="warning" message={`Kith does not protect host folders: ${namesOf(folders)}`} />
+        <Notice
+          tone="warning"
+          message={`Host folders without backups: ${namesOf(folders)}. An admin can turn those on under Data.`}
+        />
       )}
     </>
   );

@@ -131,9 +131,9 @@ function VolumesIn({ backup }: { readonly backup: string }): VNode {
       empty="This backup has no volumes."
       isCompact
       columns={{
-        Volume: ({ id, app, volume }) => (
+        Volume: ({ id, app, volume, host_folder: folder }) => (
           <a href={filesLink(id)}>
-            {app.name} / {volume}
+            {folder === undefined ? `${app.name} / ${volume}` : `Host folder ${folder}`}
           </a>
         ),
       }}

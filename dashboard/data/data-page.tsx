@@ -6,6 +6,7 @@ import { Loaded } from '../parts/notice.tsx';
 import type { PageProps } from '../props.ts';
 import { Backups } from './backups.tsx';
 import { Download, today } from './download.tsx';
+import { HostFolders } from './host-folders.tsx';
 import { Inventory } from './inventory.tsx';
 import { NewPassphrase } from './passphrase.tsx';
 import { PolicyCard } from './policy.tsx';
@@ -30,6 +31,7 @@ export function DataPage({ overview }: PageProps): VNode {
         )}
       </div>
       <Inventory />
+      <HostFolders />
       {mayAdminister() && (
         <Section title="The whole cluster">
           <div class="card stack">

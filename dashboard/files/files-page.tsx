@@ -25,9 +25,15 @@ export function FilesPage({ route, overview }: PageProps): VNode {
         <>
           <div>
             <div class="row">
-              <a class="crumb" href={source.app.destroyed ? '#/files' : appLink(source.app.name, 'files')}>
-                {source.app.name}
-              </a>
+              {source.host_folder === undefined ? (
+                <a class="crumb" href={source.app.destroyed ? '#/files' : appLink(source.app.name, 'files')}>
+                  {source.app.name}
+                </a>
+              ) : (
+                <a class="crumb" href="#/data">
+                  Host folders
+                </a>
+              )}
               <Title text={source.volume} />
             </div>
             <p class="muted">

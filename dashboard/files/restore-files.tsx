@@ -11,6 +11,7 @@ import { Select, textOf } from '../parts/fields.tsx';
 import { InputError } from '../parts/form.tsx';
 import { Changed, Loaded } from '../parts/notice.tsx';
 import { filesLink, type Place } from './links.ts';
+import { RestoreFolderDialog } from './restore-folder.tsx';
 
 type Props = Place & {
   readonly apps: readonly AppOverview[];
@@ -24,7 +25,7 @@ export function mayRestore({ source, path, apps }: Omit<Props, 'isFolder'>): boo
     source.kind !== 'volume' &&
     !source.database_server &&
     isUtf8(path) &&
-    (source.app.destroyed || apps.some(({ may }) => may.run_commands))
+    (source.app.destroyed || source.host_folder !== undefined || apps.some(({ may }) => may.run_commands))
   );
 }
 
@@ -35,7 +36,13 @@ export function RestoreFiles({
 }: Props & { readonly name: string; readonly label: string }): VNode {
   return (
     <Opener label={label} title={`Restore ${name}`}>
-      {(opened) => <RestoreDialog {...props} {...opened} />}
+      {(opened) =>
+        props.source.host_folder === undefined ? (
+          <RestoreDialog {...props} {...opened} />
+        ) : (
+          <RestoreFolderDialog {...props} {...opened} />
+        )
+      }
     </Opener>
   );
 }

@@ -6,6 +6,7 @@ import type { VolumeRef } from './volumes.ts';
 import type { DumpCopy, FollowingCopy, SavedCopy } from '../ledger/backups/copy-types.ts';
 import type { UndeletionResource } from '../api/data/backup.ts';
 import type { Proof } from '../ledger/backups/proof-types.ts';
+import type { FolderBackups } from './folder-backups.ts';
 
 export type VolumeRecovery = VolumeRef & {
   /** The new host. Null lets Kith choose. */
@@ -67,6 +68,7 @@ export const BACKUP_SECRETS = { passphrase: 'backup passphrase', s3: 'backup s3 
 
 /** Makes and restores backups, on any peer. Methods that resolve with strings return notes for the user. */
 export interface Backups {
+  readonly folders: FolderBackups;
   /** Corrects the region of a bucket whose server names another. It changes nothing in the target. */
   withRegion<Target extends BackupTarget>(target: Target): Promise<Target>;
   /** Checks that the target accepts files, and marks a directory as the right one. */

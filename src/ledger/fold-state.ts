@@ -20,7 +20,12 @@ import { toCredentials, type CredentialsState } from './credentials/fold-credent
 import { toAcme, type AcmeState } from './domains/fold-acm.ts';
 import type { Timeline } from './events/event-types.ts';
 import { NO_TIMELINE } from './events/fold-timeline.ts';
-import { toFolders, type FoldersState } from './folders/fold-folders.ts';
+import {
+  toBackedUpFolders,
+  toFolders,
+  type FolderBackupsState,
+  type FoldersState,
+} from './folders/fold-folders.ts';
 import type { FoldOp, OpGraph } from './fold-op.ts';
 import type { IssuedState } from './issued/fold-issued.ts';
 import { LayeredMap } from './layered-map.ts';
@@ -107,6 +112,7 @@ export type ClusterState = {
   readonly networks: NetworksState;
   readonly addresses: AddressesState;
   readonly folders: FoldersState;
+  readonly folderBackups?: FolderBackupsState;
   readonly https: HttpsState;
   readonly steps: StepsState;
   readonly safeguards: SafeguardsState;
@@ -214,6 +220,7 @@ export function toView(
     ports: state.ports.holders,
     addresses: toAddresses(state.addresses, state.shown, previous?.view.addresses),
     folders: previous?.state.folders === state.folders ? previous.view.folders : toFolders(state.folders),
+    ...(state.folderBackups && { backedUpFolders: toBackedUpFolders(state.folderBackups) }),
     pipelines:
       previous?.state.pipelines === state.pipelines ? previous.view.pipelines : toPipelines(state.pipelines),
     promotions: state.pipelines.promotions,

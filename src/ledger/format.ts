@@ -135,3 +135,5 @@ export const FORMAT_WITH_PATCHES = 22;
 export const FORMAT_WITH_LAST_WORD = 23;
 /** The first version that stores a database server as one tar in a restic snapshot. */
 export const FORMAT_WITH_TAR_SNAPSHOTS = 23;
+/** The first version that backs up host folders. */
+export const FORMAT_WITH_FOLDER_BACKUPS = 23;

@@ -11,7 +11,7 @@ import type { Timeline } from './events/event-types.ts';
 import type { KnownRegistry } from './images/image-types.ts';
 import type { IssuedState } from './issued/fold-issued.ts';
 import type { Channel } from './notifications/notify-types.ts';
-import type { Folders } from './folders/folder-types.ts';
+import type { BackedUpFolders, Folders } from './folders/folder-types.ts';
 import type { UserEmail } from './values.ts';
 import type { Pipeline, Promotion } from './pipelines/pipeline-types.ts';
 import type { InternalPortHolder } from './internal-ports/port-numbers.ts';
@@ -61,6 +61,8 @@ export type View = {
   readonly ports: ReadonlyMap<number, InternalPortHolder>;
   readonly addresses: FloatingAddresses;
   readonly folders: Folders;
+  /** Absent until an admin has made such a choice. */
+  readonly backedUpFolders?: BackedUpFolders;
   readonly backups: BackupsView;
   /** By the app of the PostgreSQL server. */
   readonly histories: ReadonlyMap<AppId, History>;

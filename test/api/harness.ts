@@ -252,6 +252,7 @@ function noBackups(): never {
 }
 
 export const NO_BACKUPS: Backups = {
+  folders: { mustRead: async () => undefined, lookUp: noBackups, restore: noBackups },
   withRegion: (target) => Promise.resolve(target),
   prepare: noBackups,
   whyNoRestic: noBackups,

@@ -5,6 +5,7 @@ import {
   sourceOfCopy,
 } from '../../../src/api/files/file-sources.ts';
 import type { FileSearchResource, UnsearchedResource } from '../../../src/api/files/file-types.ts';
+import { appsOfFolder } from '../../../src/api/data/folder.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
 import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import type { Search } from '../../../src/interfaces/file-browser.ts';
@@ -15,6 +16,7 @@ import { COPIES_MAX, hasSingleFiles, idOfFolder } from '../../lib/files/disk-cop
 import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import type { ApiRequest } from '../api.ts';
 import { presentOf } from './copies.ts';
+import { searchWithFolders } from './folder-backups.ts';
 
 type Survey = DiskCopies & { readonly sources: readonly FileSource[] };
 
@@ -29,7 +31,11 @@ export async function surveySources(request: ApiRequest): Promise<Survey> {
     ...disks.copies.flatMap((copy) => sourceOfCopy(view, present, copy) ?? []),
   ]
     // An app that was installed again also shows the data of its destroyed namesake.
-    .filter((source) => only === null || source.app.name === only.name)
+    .filter(
+      ({ app: owner, name }) =>
+        only === null ||
+        (owner === null ? appsOfFolder(view, name) : [owner]).some((each) => each.name === only.name),
+    )
     .sort((a, b) => (b.at ?? 0) - (a.at ?? 0));
   return { ...disks, sources };
 }
@@ -40,11 +46,13 @@ export async function searchSources(request: ApiRequest, search: Search): Promis
   const survey = await surveySources(request);
   const view = request.view();
   // The files of a database server are of no use singly.
-  const wanted = survey.sources.filter(
-    ({ app }) => !app.config.has(PROVIDER_VAR) && request.isAllowed('operate', app),
+  const wanted = survey.sources.filter(({ app, name }) =>
+    app === null
+      ? caller.role === 'admin' || appsOfFolder(view, name).some((each) => request.isAllowed('operate', each))
+      : !app.config.has(PROVIDER_VAR) && request.isAllowed('operate', app),
   );
   const open = wanted.filter((source) => mayBrowse(view, caller, source));
-  const found = await api.fileBrowser.search(open, search, gone);
+  const found = await searchWithFolders(request, open, (some) => api.fileBrowser.search(some, search, gone));
   const copies = new Map(open.map((source) => [source.id, copyIdOf(source)]));
   const closed = wanted.length - open.length;
   const forbidden = `Only an admin can search ${closed} more ${closed === 1 ? 'copy' : 'copies'}`;
@@ -63,7 +71,7 @@ function copyIdOf(source: FileSource): string | undefined {
   if (source.kind !== 'backup') return source.kind === 'volume' ? undefined : idOfFolder(source.folder);
   const { app, volume, copy } = source;
   // The id of a cluster's backup restores only the volumes that still exist.
-  return volume === null || (!app.destroyed && app.volumes.has(volume)) ? copy.id : undefined;
+  return volume === null || (app?.destroyed === false && app.volumes.has(volume)) ? copy.id : undefined;
 }
 
 function unlisted(request: ApiRequest, { copies, silent }: DiskCopies): readonly UnsearchedResource[] {

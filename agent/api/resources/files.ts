@@ -30,7 +30,7 @@ import {
 } from '../../../src/api/files/file-types.ts';
 import { decodeRaw, encodeRaw, rawOf, shownOf, splitPath } from '../../../src/api/files/raw-path.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
-import { type Grant } from '../../../src/api/people/grant.ts';
+import type { Entry, Grant } from '../../../src/api/people/grant.ts';
 import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -95,7 +95,8 @@ export async function sendFiles(request: ApiRequest, source: FileSource, path: s
   using watch = api.openStreams.watch(grantFor(request, source));
   const { isArchive, bytes, out } = await api.fileBrowser.read(source, path);
   const name =
-    (shownOf(splitPath(path).name) || `${source.app.name}-${source.name}`) + (isArchive ? '.tar.zst' : '');
+    (shownOf(splitPath(path).name) || `${source.app?.name ?? 'folder'}-${source.name}`) +
+    (isArchive ? '.tar.zst' : '');
   // An app's file must never open as a page or script of the dashboard's origin.
   response.setHeader('Content-Disposition', `attachment; filename*=UTF-8''${encodeRaw(rawOf(name))}`);
   response.setHeader('X-Content-Type-Options', 'nosniff');
@@ -188,7 +189,7 @@ async function noteChange(request: ApiRequest, app: App, text: string): Promise<
 /** A source whose app the caller may not see does not exist. */
 function mustFindSource(request: ApiRequest): FileSource {
   const source = findFileSource(request.view(), presentOf(request), request.param('source'));
-  if (source === undefined || !mayView(request.caller, source.app))
+  if (source === undefined || (source.app !== null && !mayView(request.caller, source.app)))
     throw notFound('source', "Couldn't find that volume or backup.");
   mustBeAllowedSource(request.view(), request.caller, source);
   return source;
@@ -202,7 +203,8 @@ function mustFindWritable(request: ApiRequest): DiskSource {
   return source;
 }
 
-function grantFor(request: ApiRequest, source: FileSource): Grant {
+function grantFor(request: ApiRequest, source: FileSource): Entry | Grant {
+  if (source.app === null) return { ...request.entry(), needsAdmin: true };
   return {
     ...request.grant('operate', source.app.id),
     ...(isForAdmins(source) && { needsAdmin: true }),

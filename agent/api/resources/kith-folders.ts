@@ -12,6 +12,7 @@ import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { peerNamed } from './backup-schedules.ts';
+import { chooseBackups, restoreFolder } from './folder-backups.ts';
 
 /** How long a response waits for the hosts to report a new folder. */
 const SETTLE_MS = 10_000;
@@ -23,6 +24,8 @@ export const folderRoutes = [
     return ok(checks.map(({ peer, state, share, empty }) => ({ peer, state, share, empty })));
   }),
   route(folderEndpoints.add, add),
+  route(folderEndpoints.update, chooseBackups),
+  route(folderEndpoints.restore, restoreFolder),
   route(folderEndpoints.remove, (request) => remove(request, null)),
   route(folderEndpoints.removeHost, (request) => remove(request, peerNamed(request, request.param('peer')))),
 ];
@@ -83,7 +86,8 @@ async function remove(request: ApiRequest, only: PeerId | null): Promise<Reply<F
   if (hosts.length === 0)
     throw notFound('folder', `That host does not have the folder "${name}"`, 'See `kith folders`');
   const [app] = before.apps;
-  if (app !== undefined && before.hosts.every(({ peer }) => hosts.includes(peer.id as PeerId))) {
+  const isLast = before.hosts.every(({ peer }) => hosts.includes(peer.id as PeerId));
+  if (app !== undefined && isLast) {
     throw new PlatformError(
       'conflict',
       `Cannot remove the folder "${name}": the app "${app.name}" mounts it`,
@@ -92,6 +96,7 @@ async function remove(request: ApiRequest, only: PeerId | null): Promise<Reply<F
       },
     );
   }
+  if (isLast && before.backups === true) await request.command({ type: 'folder.backups', name, isOn: false });
   for (const host of hosts) await request.command({ type: 'folder.set', name, host, place: null });
   return ok(before);
 }

@@ -30,6 +30,8 @@ import { mayBeMigrating } from '../../../src/peer/dynos/long-starts.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import { endsWithApp } from '../../../src/data/backups/review-backups.ts';
 import { folderMedium } from './folder-medium.ts';
+import { lacksFolder } from '../../../src/data/backups/folder-rules.ts';
+import { AgentFolderBackups } from './host-folders/folder-backups.ts';
 
 /** After a power cut, other hosts and mounts get this long to come up before their absence counts as a failure. */
 const STARTING_MS = 3 * 60_000;
@@ -52,6 +54,7 @@ type Order = {
 export class BackupRunner {
   readonly running: RunningBackups;
   readonly watches: FileWatches;
+  readonly folders: AgentFolderBackups;
   readonly #parts: BackupParts;
   readonly #runOther: RunSchedule;
   readonly #targets: TargetChecks;
@@ -68,6 +71,7 @@ export class BackupRunner {
     this.#targets = new TargetChecks(parts);
     this.running = new RunningBackups(parts);
     this.watches = new FileWatches(parts, this.running);
+    this.folders = new AgentFolderBackups(parts, this.running);
   }
 
   /** @returns the op that records the outcome, or null if there was nothing to do */
@@ -119,7 +123,11 @@ export class BackupRunner {
       schedule.without,
     );
     const lacksBlobs = subject.type === 'cluster' && isAnyHostOff(parts) && blobGaps(parts).length > 0;
-    const isHindered = noTarget !== null || noData !== null || lacksBlobs;
+    const isHindered =
+      noTarget !== null ||
+      noData !== null ||
+      lacksBlobs ||
+      lacksFolder(localPeer.view(), localPeer.peers(), schedule);
     const isStarting = !isManual && last !== undefined && performance.now() < STARTING_MS;
     if (isHindered && (step === 'retry' || isStarting)) return null;
 
@@ -176,7 +184,11 @@ export class BackupRunner {
     }
     if (repository !== null) {
       await using snapshots = new ClusterSnapshots(parts, schedule, repository, job);
-      const taken = await snapshots.take(this.#runOther, (order) => this.watches.answer(order, repository));
+      const taken = await snapshots.take(
+        this.#runOther,
+        (order) => this.watches.answer(order, repository),
+        () => this.folders.readAll(schedule, repository, job),
+      );
       return await makeBackup(parts, schedule, storageOf(parts, target, job.signal), job, taken);
     }
     await mustFitArchive(

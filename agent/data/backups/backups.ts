@@ -59,12 +59,14 @@ import type { UndeletionResource } from '../../../src/api/data/backup.ts';
 import type { Proof } from '../../../src/ledger/backups/proof-types.ts';
 import { inspectArchive } from './test-restores/find-damage.ts';
 import { Proofs } from './test-restores/proofs.ts';
+import type { AgentFolderBackups } from './host-folders/folder-backups.ts';
 
 /** Time for another peer's op to arrive. */
 const ARRIVAL_MS = 10_000;
 
 export class AgentBackups implements Backups {
   readonly restores: ClusterRestores;
+  readonly folders: AgentFolderBackups;
   readonly #parts: BackupParts;
   readonly #runner: BackupRunner;
   readonly #recoveries: Recoveries;
@@ -76,10 +78,12 @@ export class AgentBackups implements Backups {
     this.#recoveries = new Recoveries(parts);
     this.restores = new ClusterRestores(parts, this.#recoveries);
     this.#runner = new BackupRunner(parts, (schedule) => dispatchBackup(parts, this.#runner, schedule, true));
+    this.folders = this.#runner.folders;
   }
 
   serve(): void {
     serveStream(this.#parts.mesh, backupService, (request) => this.#answer(request));
+    this.folders.serve();
     dropLeftovers(this.#parts).catch((err: unknown) =>
       this.#parts.log.warn({ err }, 'failed to remove what a killed backup left'),
     );

@@ -41,6 +41,8 @@ export type TakenSnapshots = {
   readonly blobs: ReadonlySet<BlobId>;
   readonly packed: ReadonlyMap<VolumeId, TemporaryBlob>;
   readonly failed: ReadonlyMap<VolumeId, string>;
+  /** A sentence about each host folder that is missing or incomplete. */
+  readonly faults: readonly string[];
 };
 
 export type PackOptions = {
@@ -73,6 +75,7 @@ async function* entries(
   const { localPeer, blobs } = parts;
   yield* ledgerEntries(parts, taken ?? null);
   if (taken != null) yield entryOf(SNAPSHOTS_ENTRY, Buffer.from(JSON.stringify(taken.snapshots)));
+  for (const fault of taken?.faults ?? []) onGap(fault);
   const view = localPeer.view();
   // A host that returns during the backup must not hide what was skipped.
   const skipped = new Set<BlobId>();

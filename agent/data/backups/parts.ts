@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 import type { ServerServices } from '../../../src/data/backups/named-files.ts';
+import type { Sighting } from '../../../src/dynos/folders/sighting.ts';
 import type { AddonId, BlobId, PeerId, AppId } from '../../../src/ids.ts';
 import type { Addons } from '../../../src/interfaces/addons.ts';
 import { BACKUP_SECRETS } from '../../../src/interfaces/backups.ts';
@@ -69,6 +70,7 @@ export type BackupParts = {
   readonly replicas: Pick<Replicas, 'force'>;
   readonly servers: Pick<Servers, 'checkArrival'>;
   readonly stillTrees: StillTrees;
+  readonly hostFolders: { readonly sight: (name: string) => Promise<Sighting> };
   readonly runtime: Pick<Runtime, 'runIsolated' | 'takesDefaultStack'>;
   readonly resticWorkspace: ResticWorkspace;
   readonly dir: { readonly path: string };

@@ -76,9 +76,14 @@ export class FolderWatch implements HostFolders, Disposable {
     return judgeSighting(await looker.look(path, 'list'), { path, dataDir });
   }
 
-  async mustFind(name: string): Promise<Found> {
+  /** Looks at one of this host's folders now. */
+  async sight(name: string): Promise<Sighting> {
     const folder = this.#folders.get(name);
-    const seen: Sighting = folder === undefined ? { state: 'unlisted' } : await this.#look(name, folder);
+    return folder === undefined ? { state: 'unlisted' } : await this.#look(name, folder);
+  }
+
+  async mustFind(name: string): Promise<Found> {
+    const seen = await this.sight(name);
     if (seen.state === 'ready') return seen;
     throw new PlatformError('unavailable', `The folder "${name}" ${stateText(seen.state)} on this host`, {
       hint: 'See `kith folders`',

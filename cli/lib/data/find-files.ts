@@ -66,15 +66,17 @@ function printFile(screen: Screen, file: FoundFileResource): void {
   screen.line();
 }
 
-function restoreAdvice({ id, copy, name, source, has_volume: hasVolume }: FoundFileResource): string {
+function restoreAdvice({ id, copy, name, state, source, has_volume: hasVolume }: FoundFileResource): string {
   // The terminal would show such a name changed, so a pasted command would miss it.
   if (!isUtf8(decodeRaw(id)) || toTerminal(name) !== name)
     return 'This name cannot be printed. Use the dashboard, or restore the folder above it';
-  const { app, volume } = source;
+  const { app, volume, host_folder: folder } = source;
+  const path = shellQuote(name.startsWith('-') ? `./${name}` : name);
+  if (folder !== undefined)
+    return `kith backups:restore ${copy} --folder ${folder} --path ${path}${state === 'changed' ? ' --overwrite' : ''}`;
   if (app.destroyed && !hasVolume) return `First run \`kith apps:restore ${app.name}\`, and search again`;
   if (copy === undefined)
     return 'Its volume was destroyed. To restore the file, search for it in `kith dashboard`';
-  const path = shellQuote(name.startsWith('-') ? `./${name}` : name);
   const restore = `kith backups:restore ${copy} --path ${path} --into ${app.name}/${volume}`;
   return hasVolume ? restore : [`kith volumes:create ${volume} -a ${app.name}`, restore].join(' && ');
 }

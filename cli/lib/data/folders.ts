@@ -1,9 +1,22 @@
 import type { FolderResource } from '../../../src/api/data/folder.ts';
+import { restoreSummary } from '../../../src/api/data/folder-words.ts';
 import { stateText } from '../../../src/lib/reports/folder-state.ts';
 import type { Context } from '../line/context.ts';
 import type { Screen } from '../print/screen.ts';
+import { CliError, UsageError } from '../line/cli-error.ts';
+import { confirm } from '../line/confirm.ts';
+import { formatBytes } from '../print/bytes.ts';
+import { formatDate } from '../print/time.ts';
+import { orAbsent } from '../api/or-absent.ts';
+import { COPY_MS } from './volumes.ts';
 
 export type NewFolder = { readonly name: string; readonly path: string; readonly peers: readonly string[] };
+
+type RestoreFlags = Readonly<Record<'overwrite' | 'reset' | 'deleted', boolean>> &
+  Readonly<Record<'folder' | 'path' | 'into' | 'app' | 'database' | 'as' | 'confirm', string | undefined>>;
+
+/** The hosts may have to wake their disks. */
+const CHECK_MS = 90_000;
 
 export async function addFolder(
   { api, screen }: Pick<Context, 'api' | 'screen'>,
@@ -14,10 +27,76 @@ export async function addFolder(
   return added;
 }
 
+export async function setFolderBackups(
+  { api, screen }: Pick<Context, 'api' | 'screen'>,
+  name: string,
+  backups: boolean,
+): Promise<FolderResource> {
+  await mustKnowBackups(api, name);
+  const changed = await api.patch(
+    `/kith/folders/${encodeURIComponent(name)}`,
+    { backups },
+    { timeoutMs: CHECK_MS },
+  );
+  for (const warning of changed.warnings ?? []) screen.warn(warning);
+  return changed;
+}
+
+export async function restoreFolder(
+  { api, screen, world }: Pick<Context, 'api' | 'screen' | 'world'>,
+  backup: string,
+  flags: RestoreFlags,
+): Promise<void> {
+  const { folder, path, overwrite } = flags;
+  if (folder === undefined || (overwrite && path === undefined))
+    throw new UsageError(
+      '--overwrite needs --folder and --path',
+      'Name the files to replace: --folder photos --path 2026/may',
+    );
+  if (flags.reset || flags.deleted || (flags.into ?? flags.app ?? flags.database ?? flags.as) !== undefined)
+    throw new UsageError('--folder goes only with --path and --overwrite', 'See `kith help backups:restore`');
+  await mustKnowBackups(api, folder);
+  if (overwrite)
+    await confirm(
+      world,
+      [folder],
+      flags.confirm,
+      `This replaces the files in ${path} of the host folder ${folder} with those of backup ${backup}. Kith keeps no copy of the present ones.`,
+    );
+  const done = await screen.progress(
+    `Restoring ${path === undefined ? '' : `${path} in `}the host folder ${folder}`,
+    () =>
+      api.post(
+        `/kith/folders/${encodeURIComponent(folder)}/restore`,
+        { backup, path, overwrite },
+        { timeoutMs: COPY_MS },
+      ),
+  );
+  for (const warning of done.warnings) screen.warn(warning);
+  if (screen.isJson) return screen.json(done);
+  screen.line(restoreSummary(done, formatBytes));
+  if (!overwrite && path !== undefined && done.added === 0 && done.warnings.length === 0)
+    screen.note('To replace the files that are there, add --overwrite');
+}
+
+async function mustKnowBackups(api: Context['api'], name: string): Promise<void> {
+  const found = (await orAbsent(api.get('/kith/folders')))?.find((each) => each.name === name);
+  if (found === undefined || found.backups !== undefined) return;
+  throw new CliError('This host runs an older agent, which cannot back up host folders', {
+    hint: 'See `kith help upgrade`',
+  });
+}
+
 export function printFolders(screen: Screen, folders: readonly FolderResource[]): void {
-  const rows = folders.flatMap(({ name, hosts, apps }) => {
+  const rows = folders.flatMap(({ name, hosts, apps, backups, last_backup: last }) => {
+    const saved =
+      backups !== true
+        ? 'off'
+        : last == null
+          ? 'none yet'
+          : `${formatDate(new Date(last.created_at))} (${last.id})`;
     const users = apps.map((app) => app.name).join(', ');
-    if (hosts.length === 0) return [[name, 'none', '', '', '', users]];
+    if (hosts.length === 0) return [[name, 'none', '', '', '', users, saved]];
     return hosts.map(({ peer, path, file_system, mount_point, state }) => [
       name,
       peer.name,
@@ -25,7 +104,8 @@ export function printFolders(screen: Screen, folders: readonly FolderResource[])
       `${file_system} at ${mount_point}`,
       stateText(state).replace(/^is /, ''),
       users,
+      saved,
     ]);
   });
-  screen.table(['Folder', 'Host', 'Path', 'On', 'State', 'Apps'], rows);
+  screen.table(['Folder', 'Host', 'Path', 'On', 'State', 'Apps', 'Backup'], rows);
 }

@@ -3,6 +3,10 @@ import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { privilegesOf } from '../../ledger/containers/privileges.ts';
 import type { View } from '../../ledger/view.ts';
 import { peerRef, type PeerRef } from '../peer-names.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { shortBackupId } from '../../ledger/backups/describe-backup.ts';
+import { folderBackups } from '../../ledger/backups/folder-backups.ts';
+import { isoTime } from '../time.ts';
 
 export type FolderResource = {
   readonly name: string;
@@ -16,8 +20,23 @@ export type FolderResource = {
   }[];
   /** The apps that mount it. */
   readonly apps: readonly { readonly id: string; readonly name: string }[];
-  /** Only when the folder is added. */
+  /** Whether backups of the cluster include it. Older agents leave out this and the next field. */
+  readonly backups?: boolean;
+  /** The newest backup of the cluster that has it. */
+  readonly last_backup?: { readonly id: string; readonly created_at: string; readonly bytes: number } | null;
+  /** Only when the folder is added or changed. */
   readonly warnings?: readonly string[];
+};
+
+/** What a restore did in a host folder. */
+export type FolderRestoreResource = {
+  /** The host that wrote the files. */
+  readonly peer: PeerRef;
+  /** The number of files that were missing. */
+  readonly added: number;
+  readonly replaced: number;
+  readonly bytes: number;
+  readonly warnings: readonly string[];
 };
 
 export type FolderCheckResource = {
@@ -37,12 +56,25 @@ export function folderResource(view: View, peers: readonly PeerStatus[], name: s
       return { peer: peerRef(view, host), path, mount_point: mountPoint, file_system: fileSystem, state };
     })
     .sort((a, b) => (a.peer.name < b.peer.name ? -1 : 1));
-  const apps = [...view.apps.values()].filter(
+  const [last] = folderBackups(view, name);
+  return {
+    name,
+    hosts,
+    apps: appsOfFolder(view, name).map((app) => ({ id: app.id, name: app.name })),
+    backups: view.backedUpFolders?.has(name) ?? false,
+    last_backup:
+      last === undefined
+        ? null
+        : { id: shortBackupId(last.run), created_at: isoTime(last.run.at), bytes: last.snapshot.bytes },
+  };
+}
+
+export function appsOfFolder(view: View, name: string): readonly App[] {
+  return [...view.apps.values()].filter(
     ({ destroyed, containers }) =>
       !destroyed &&
       containers.values().some((each) => privilegesOf(each, 'folder').some((one) => one.name === name)),
   );
-  return { name, hosts, apps: apps.map((app) => ({ id: app.id, name: app.name })) };
 }
 
 /** The hosts that have the same files as `home`: itself, and those that mount the same share. */

@@ -1,8 +1,10 @@
 import { z } from 'zod';
 import { FOLDER_NAME_PATTERN } from '../../ledger/folders/folder-types.ts';
 import { isPlainPath } from '../../lib/limits/mount-paths.ts';
-import { del, get, json, post } from '../endpoint.ts';
-import type { FolderCheckResource, FolderResource } from '../data/folder.ts';
+import { del, get, json, patch, post } from '../endpoint.ts';
+import type { FolderCheckResource, FolderResource, FolderRestoreResource } from '../data/folder.ts';
+import { label } from '../fields.ts';
+import { volumePathShape } from './backups.ts';
 
 const path = z.string().max(1_024).refine(isPlainPath, 'must be an absolute path such as /mnt/films');
 
@@ -30,6 +32,24 @@ export const folderEndpoints = {
     }),
     status: 201,
     result: json<FolderResource>(),
+  }),
+  update: patch('/kith/folders/:folder', {
+    title: "Choose whether the cluster's backups include a host folder",
+    needs: 'admin',
+    body: z.object({ backups: z.boolean() }),
+    result: json<FolderResource>(),
+  }),
+  restore: post('/kith/folders/:folder/restore', {
+    title: 'Add missing files to a host folder from a backup',
+    needs: 'admin',
+    isProtected: true,
+    body: z.object({
+      backup: label(200),
+      path: volumePathShape.nullish(),
+      overwrite: z.boolean().optional(),
+    }),
+    status: 200,
+    result: json<FolderRestoreResource>(),
   }),
   remove: del('/kith/folders/:folder', {
     title: 'Forget a host folder',

@@ -1,27 +1,32 @@
 /*
  * A source's id says where its files are, so any peer finds it with the ledger alone:
- * `volume.VOLUME`, `backup.COPY` (with `.VOLUME` in a backup of the cluster), `trash.PEER.FOLDER`, `kept.PEER.FOLDER`,
+ * `volume.VOLUME`, `backup.COPY` (with `.VOLUME` or `.folder.NAME` in a backup of the cluster),
+ * `trash.PEER.FOLDER`, `kept.PEER.FOLDER`,
  * `unclear.PEER.VOLUME.ROUND` or `copied.PEER.SUFFIX.FOLDER`.
  */
 import { PROVIDER_VAR } from '../../lib/databases/servers.ts';
 import type { PeerId, VolumeId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { copiesOf, isSaved, type Present } from '../../ledger/backups/copies.ts';
+import { copiesOf, isSaved, type Present, scheduledCopy } from '../../ledger/backups/copies.ts';
 import type { DiskCopy, SavedCopy } from '../../ledger/backups/copy-types.ts';
 import { backupTargetText } from '../../ledger/backups/describe-backup.ts';
+import { type FolderBackup, folderBackups } from '../../ledger/backups/folder-backups.ts';
 import { snapshotsOf } from '../../ledger/backups/snapshots.ts';
 import type { View } from '../../ledger/view.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import { type Caller, isAllowed, mustBeAllowed, mustHaveRole } from '../access.ts';
 import { appRef, liveApps } from '../app.ts';
 import { isCopyForAdmins } from '../data/copy-access.ts';
+import { appsOfFolder } from '../data/folder.ts';
 import { peerRef } from '../peer-names.ts';
 import { isoTime } from '../time.ts';
 import type { FileSourceResource } from './file-types.ts';
 
 type Common = { readonly id: string; readonly app: App; readonly name: string; readonly at: number | null };
-export type BackupSource = Common & {
+export type BackupSource = Omit<Common, 'app'> & {
   readonly kind: 'backup';
+  /** Null for a host folder. `name` is then the folder's. */
+  readonly app: App | null;
   readonly copy: Exclude<SavedCopy, { kind: 'trash' }>;
   /** Set in a backup of the cluster. */
   readonly volume: VolumeId | null;
@@ -35,6 +40,9 @@ export type DiskSource = Common & {
 };
 export type FileSource = BackupSource | DiskSource;
 
+/** Programs rely on every source having an app. */
+const NO_APP = { id: '', name: '', destroyed: false } as FileSourceResource['app'];
+
 const SET_ASIDE =
   /^(trash|kept)\.(\w+)\.((?:\d{8}T\d{6}|\d+)-([0-9a-f-]{36})\.(replaced|[0-9a-f]{16}(?:\.follower)?))$/;
 const UNCLEAR = /^unclear\.(?<peer>\w+)\.(?<volume>[0-9a-f-]{36})\.(?<end>\w+)$/;
@@ -47,7 +55,22 @@ export function recordedSources(view: View, present: Present): readonly FileSour
     ...copiesOf(view, null, present)
       .filter(isSaved)
       .flatMap((copy) => sourcesIn(view, copy)),
+    ...folderBackups(view, null).map(folderSource),
   ];
+}
+
+function folderSource(backup: FolderBackup): BackupSource {
+  const { name } = backup.snapshot;
+  const copy = scheduledCopy(backup);
+  return {
+    id: `backup.${copy.id}.folder.${name}`,
+    kind: 'backup',
+    app: null,
+    name,
+    at: copy.at,
+    copy,
+    volume: null,
+  };
 }
 
 export function findFileSource(view: View, present: Present, id: string): FileSource | undefined {
@@ -71,8 +94,9 @@ export function findFileSource(view: View, present: Present, id: string): FileSo
 }
 
 /** Undefined if the copy has no files that can go back into a volume. */
-export function sourceOfCopy(view: View, present: Present, copy: DiskCopy): FileSource | undefined {
-  return findFileSource(view, present, sourceIdOf(copy));
+export function sourceOfCopy(view: View, present: Present, copy: DiskCopy): DiskSource | undefined {
+  const source = findFileSource(view, present, sourceIdOf(copy));
+  return source?.kind === 'backup' ? undefined : source;
 }
 
 export function sourceIdOf({ peer, folder }: Pick<DiskCopy, 'peer' | 'folder'>): string {
@@ -99,33 +123,36 @@ export function timeOfFolder(name: string): number | null {
 
 /** Nothing records whether a destroyed app equalled root. */
 export function isForAdmins(source: FileSource): boolean {
-  if (source.kind === 'unclear' || source.kind === 'copied') return true;
+  if (source.app === null || source.kind === 'unclear' || source.kind === 'copied') return true;
   return source.app.destroyed || (source.kind === 'backup' && isCopyForAdmins(source.copy, source.app));
 }
 
 export function mayBrowse(view: View, caller: Caller, source: FileSource): boolean {
+  if (source.app === null) return caller.role === 'admin';
   return isAllowed(view, caller, 'operate', source.app) && (caller.role === 'admin' || !isForAdmins(source));
 }
 
 /** @throws PlatformError `forbidden` */
 export function mustBeAllowedSource(view: View, caller: Caller, source: FileSource): void {
   if (isForAdmins(source)) mustHaveRole(view, caller, 'admin');
-  mustBeAllowed(view, caller, 'operate', source.app);
+  if (source.app !== null) mustBeAllowed(view, caller, 'operate', source.app);
 }
 
 export function fileSourceResource(view: View, source: FileSource): FileSourceResource {
-  const { id, kind, app, name, at } = source;
+  const { id, kind, name, at } = source;
+  const app = source.app ?? appsOfFolder(view, name)[0];
   return {
     id,
     kind,
-    app: { ...appRef(app), destroyed: app.destroyed },
+    app: app === undefined ? NO_APP : { ...appRef(app), destroyed: app.destroyed },
     volume: name,
+    ...(source.app === null && { host_folder: name }),
     location:
       source.kind === 'backup'
         ? backupTargetText(view, source.copy.location)
         : peerRef(view, source.peer).name,
     created_at: at === null ? null : isoTime(at),
-    database_server: app.config.has(PROVIDER_VAR),
+    database_server: source.app?.config.has(PROVIDER_VAR) ?? false,
   };
 }
 

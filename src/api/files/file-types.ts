@@ -5,7 +5,7 @@ export const EDIT_BYTES_MAX = 1024 ** 2;
 
 export const SEARCH_SECONDS = { usual: 30, long: 600, max: 3_600 } as const;
 
-/** A tree of files that belongs or belonged to one volume. */
+/** A tree of files that belongs or belonged to one volume, or a backup of a host folder. */
 export type FileSourceResource = {
   readonly id: string;
   /**
@@ -16,6 +16,8 @@ export type FileSourceResource = {
   readonly kind: 'volume' | 'backup' | 'destroyed' | 'trash' | 'replaced' | 'kept' | 'unclear' | 'copied';
   readonly app: AppRef & { readonly destroyed: boolean };
   readonly volume: string;
+  /** Set for a host folder, whose name is also in `volume`. `app` then mounts it, or has an empty id and name. */
+  readonly host_folder?: string;
   readonly location: string;
   /** When it was saved or set aside. Null for a volume. */
   readonly created_at: string | null;

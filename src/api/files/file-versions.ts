@@ -9,11 +9,13 @@ export type Findings = {
   readonly checked: 'all' | ReadonlySet<string>;
 };
 
+export const VERSIONS_MAX = 200;
+
 type Version = { readonly source: FileSourceResource; readonly entry: RawEntry };
 
 /** By name, because an app that was installed again takes over from its destroyed namesake. */
-export function volumeKey({ app, volume }: FileSourceResource): string {
-  return `${app.name}/${volume}`;
+export function volumeKey({ app, volume, host_folder: folder }: FileSourceResource): string {
+  return folder ?? `${app.name}/${volume}`;
 }
 
 export function newestFirst(a: Pick<Findings, 'source'>, b: Pick<Findings, 'source'>): number {
@@ -22,10 +24,25 @@ export function newestFirst(a: Pick<Findings, 'source'>, b: Pick<Findings, 'sour
 
 /** Each version once, from the volume itself or else from its newest copy. Missing files come first. */
 export function fileVersions(all: readonly Findings[]): readonly FoundFileResource[] {
-  const isPresent = ({ state }: FoundFileResource): number => Number(state !== 'missing');
   return [...Map.groupBy(all, ({ source }) => volumeKey(source)).values()]
     .flatMap(versionsInVolume)
-    .sort((a, b) => isPresent(a) - isPresent(b) || a.name.localeCompare(b.name, 'en'));
+    .sort(missingFirst);
+}
+
+export function missingFirst(a: FoundFileResource, b: FoundFileResource): number {
+  return Number(a.state !== 'missing') - Number(b.state !== 'missing') || a.name.localeCompare(b.name, 'en');
+}
+
+/** The state of a version from a backup, given the entries that exist now. */
+export function comparedWith(
+  file: FoundFileResource,
+  present: readonly RawEntry[],
+): FoundFileResource['state'] {
+  const now = present.map(entryResource).find(({ id }) => id === file.id);
+  if (now === undefined) return 'missing';
+  return now.type === file.type && now.bytes === file.bytes && now.modified_at === file.modified_at
+    ? 'current'
+    : 'changed';
 }
 
 function versionsInVolume(all: readonly Findings[]): readonly FoundFileResource[] {

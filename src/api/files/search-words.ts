@@ -20,7 +20,7 @@ const PLACES: Readonly<Record<FileSourceResource['kind'], string>> = {
 };
 
 export function sourceText(
-  { kind, app, volume, location, created_at: at }: FileSourceResource,
+  { kind, app, volume, location, created_at: at, host_folder: folder }: FileSourceResource,
   formatTime: (iso: string) => string,
 ): string {
   const details = [
@@ -28,7 +28,7 @@ export function sourceText(
     ...(at === null ? [] : [formatTime(at)]),
     ...(app.destroyed ? ['destroyed app'] : []),
   ];
-  return `${PLACES[kind]} ${app.name}/${volume} (${details.join(', ')})`;
+  return `${PLACES[kind]} ${folder === undefined ? `${app.name}/${volume}` : `the host folder ${folder}`} (${details.join(', ')})`;
 }
 
 export function searchSummary(

@@ -314,6 +314,12 @@ export const VERSIONED_FEATURES: readonly Feature[] = [
     harm: 'own-dynos',
   },
   {
+    format: formats.FORMAT_WITH_FOLDER_BACKUPS,
+    name: 'backups of host folders',
+    effect: ', and leaves them out',
+    isUsed: ({ backedUpFolders }) => (backedUpFolders?.size ?? 0) > 0,
+  },
+  {
     format: formats.FORMAT_WITH_DYNO_DATA,
     name: "volumes from a dyno's files",
     effect: ', and its dynos do not find those databases',

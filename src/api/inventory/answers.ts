@@ -3,6 +3,7 @@ import type { BackupTarget, Medium } from '../../ledger/backups/backup-types.ts'
 import { isSaved } from '../../ledger/backups/copies.ts';
 import { backupTargetText } from '../../ledger/backups/describe-backup.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
+import { folderStates } from '../../data/backups/folder-rules.ts';
 import { areNear, placesOf } from '../../hosts/nearness/places.ts';
 import { formatDuration } from '../../lib/text/duration.ts';
 import { peerRef } from '../peer-names.ts';
@@ -55,6 +56,22 @@ export function afterDeadHost(survey: Survey, holding: Holding): SurvivalAnswer 
     const how = wouldFailOver(survey, store) ? `by itself${wait}` : 'at your command';
     const loss = holding.type === 'postgresql' ? '' : ', may lack the last writes';
     return ['yes', `takes over ${how}${loss}`];
+  });
+}
+
+/** Kith does not compare the files on a folder's hosts, but an admin has vouched for them. */
+export function folderAfterDeadHost(survey: Survey, holding: Holding): SurvivalAnswer {
+  const hosts = folderStates(survey.view, survey.peers, holding.name);
+  const ready = hosts
+    .filter(({ state }) => state === 'ready')
+    .map(({ peer }) => peerRef(survey.view, peer).name);
+  if (ready.length > 1) return { verdict: 'yes', text: `you have added it on ${ready.join(' and ')}` };
+  return best(survey, holding, 'no backup outside its host', (copy) => {
+    const medium = mediumOfCopy(copy);
+    if (medium !== undefined) return BY_MEDIUM[medium];
+    return hosts.some(({ peer }) => peer === copy.peer)
+      ? ['unknown', 'which helps only if that is another disk']
+      : ['partly', 'which you would have to restore', true];
   });
 }
 
@@ -120,7 +137,10 @@ function best(
     ];
   });
   const [found] = answers.sort((a, b) => rankOf(a) - rankOf(b));
-  return found ?? (holding.store === null ? FOREIGN : { verdict: 'no', text: lack });
+  return (
+    found ??
+    (holding.store === null && holding.hostFolder === undefined ? FOREIGN : { verdict: 'no', text: lack })
+  );
 }
 
 /** An archive that missed its target stays on a host, so one schedule can have two sources. */

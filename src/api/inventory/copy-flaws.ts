@@ -18,6 +18,7 @@ export const FLAWS = {
   unreachable: 'that host is not reachable',
   overdue: 'the next one is overdue',
   behind: 'it has fallen behind',
+  incomplete: 'some files could not be read',
 } as const;
 
 export type Flaw = keyof typeof FLAWS;
@@ -33,6 +34,10 @@ export function flawOf(scene: Scene, holding: Holding, copy: HeldCopy): Flaw | n
   if (testRestoreOf(scene.view, holding, copy, 'failed') !== null) return 'unrestorable';
   const flaw = copy.kind === 'scheduled' ? backupFlaw(scene, holding, copy.stored) : null;
   if (flaw !== null) return flaw;
+  if (holding.hostFolder !== undefined && copy.kind === 'scheduled') {
+    if (scene.view.backedUpFolders?.has(holding.hostFolder) !== true) return 'unrenewed';
+    if (copy.mayLack === true) return 'incomplete';
+  }
   if (copy.peer !== null && !scene.running.some(({ peer }) => peer === copy.peer)) return 'unreachable';
   if (copy.kind !== 'live' || holding.store === null) return null;
   const status = mirrorStatus(scene.peers, holding.store.volume);

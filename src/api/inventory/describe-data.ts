@@ -40,3 +40,8 @@ export const DATA_NOUNS: Readonly<Record<DataResource['type'], string>> = {
 export function describeSubject({ type, name, app }: Pick<DataResource, 'type' | 'name' | 'app'>): string {
   return `${DATA_NOUNS[type]} ${name} of ${app.name}`;
 }
+
+/** A host folder that an admin has not put into the backups. It gets one line instead of three answers. */
+export function isLeftOut({ type, backups }: DataResource): boolean {
+  return type === 'folder' && backups !== true;
+}

@@ -3,9 +3,10 @@ import { SERVER_KINDS } from '../../lib/databases/servers.ts';
 import type { Addon } from '../../ledger/addons/addon-types.ts';
 import { liveAddons } from '../../ledger/addons/attachments.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { copiesOf, isSaved } from '../../ledger/backups/copies.ts';
+import { copiesOf, isSaved, scheduledCopy } from '../../ledger/backups/copies.ts';
 import type { RecordedCopy } from '../../ledger/backups/copy-types.ts';
 import { findBackupSite } from '../../ledger/backups/backup-sites.ts';
+import { folderBackups } from '../../ledger/backups/folder-backups.ts';
 import type { Engine } from '../../ledger/volumes/roles-types.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { ownedVolumes } from '../data/volume.ts';
@@ -26,6 +27,8 @@ export type Holding = {
   readonly store: OwnedVolume | null;
   /** Other databases are in the same volume. */
   readonly sharesStore: boolean;
+  /** The name of the host folder that stands in for a volume. */
+  readonly hostFolder?: string;
   /** Its complete copies, newest first. */
   readonly copies: readonly HeldCopy[];
 };
@@ -62,6 +65,26 @@ export function holdingsOf(scene: Scene): readonly Holding[] {
       .flatMap((addon) => database(scene, addon, { type: engine, store: null, sharesStore: false }, [])),
   );
   return [...stored, ...others];
+}
+
+/** Each backup has the medium of its target as seen from the folder. */
+export function folderHolding(scene: Scene, app: App, name: string): Holding {
+  const saved = folderBackups(scene.view, name)
+    .filter(({ snapshot }) => snapshot.isShrunk !== true)
+    .map(({ run: { medium: _, ...run }, snapshot: { medium, unread = 0 }, ...backup }) => ({
+      ...scheduledCopy({ ...backup, run: { ...run, ...(medium !== undefined && { medium }) } }),
+      mayLack: unread > 0,
+    }));
+  const where = { store: null, sharesStore: false, hostFolder: name };
+  return {
+    id: `${app.id}/${name}`,
+    type: 'volume',
+    name,
+    app,
+    addon: null,
+    ...where,
+    copies: held(scene, saved, 0),
+  };
 }
 
 function database(

@@ -21,6 +21,8 @@ export type DataResource = {
   readonly app: AppRef;
   /** The host that writes it. Null for a host folder, and for a database on a server that Kith does not run. */
   readonly peer: PeerRef | null;
+  /** For a host folder, whether an admin has turned its backups on. */
+  readonly backups?: boolean;
   readonly last_backup: { readonly created_at: string; readonly location: string } | null;
   /** The last test restore that passed. `sampled` means that it restored only a part of the files. */
   readonly last_verified: { readonly tested_at: string; readonly sampled: boolean } | null;

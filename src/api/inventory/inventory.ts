@@ -4,18 +4,24 @@ import { writerOf } from '../../ledger/volumes/holders.ts';
 import { appRef, liveApps } from '../app.ts';
 import { peerRef } from '../peer-names.ts';
 import { isoTime } from '../time.ts';
-import { afterDeadHost, afterDeletion, afterFire, targetText, type Survey } from './answers.ts';
-import { holdingsOf, type Holding } from './holdings.ts';
+import {
+  afterDeadHost,
+  afterDeletion,
+  afterFire,
+  folderAfterDeadHost,
+  targetText,
+  type Survey,
+} from './answers.ts';
+import { folderHolding, holdingsOf, type Holding } from './holdings.ts';
 import type { DataResource, SurvivalAnswer } from './inventory-types.ts';
 import { lastTestRestore } from './test-restores.ts';
 import type { Addon } from '../../ledger/addons/addon-types.ts';
 import { copiesOf } from '../../ledger/backups/copies.ts';
+import { folderSchedules } from '../../ledger/backups/folder-backups.ts';
 import type { RecordedCopy } from '../../ledger/backups/copy-types.ts';
 import { unkeptPaths } from '../../lib/reports/unkept-data.ts';
 import { visibleText } from '../../lib/text/visible-text.ts';
 import { unkeptDynos, unkeptName } from '../data/unkept.ts';
-
-const UNPROTECTED: SurvivalAnswer = { verdict: 'no', text: 'Kith does not protect host folders' };
 
 /** All data that the apps own or use, sorted by app and name. */
 export function inventoryOf(
@@ -32,7 +38,10 @@ export function inventoryOf(
   return holdingsOf(survey)
     .filter(({ id, app }) => used.has(id) || used.has(app.id))
     .map((holding) => dataResource(survey, holding))
-    .concat(apps.flatMap(foldersOf), unkeptOf(survey, apps))
+    .concat(
+      apps.flatMap((app) => foldersOf(survey, app)),
+      unkeptOf(survey, apps),
+    )
     .sort((a, b) => a.app.name.localeCompare(b.app.name) || a.name.localeCompare(b.name));
 }
 
@@ -93,19 +102,19 @@ function unkeptOf({ view, peers }: Survey, apps: readonly App[]): readonly DataR
   });
 }
 
-function foldersOf(app: App): readonly DataResource[] {
+function foldersOf(survey: Survey, app: App): readonly DataResource[] {
+  const { view } = survey;
   const mounts = app.containers.values().flatMap((container) => privilegesOf(container, 'folder'));
-  return [...new Set(mounts.map(({ name }) => name))].map((name) => ({
-    id: `${app.id}/${name}`,
-    type: 'folder',
-    name,
-    app: appRef(app),
-    peer: null,
-    last_backup: null,
-    last_verified: null,
-    test_failed_at: null,
-    dead_host: UNPROTECTED,
-    deletion: UNPROTECTED,
-    fire: UNPROTECTED,
-  }));
+  return [...new Set(mounts.map(({ name }) => name))].map((name) => {
+    const holding = folderHolding(survey, app, name);
+    const isOn = view.backedUpFolders?.has(name) === true;
+    const data = { ...dataResource(survey, holding), type: 'folder', backups: isOn } as const;
+    if (holding.copies.length > 0) return { ...data, dead_host: folderAfterDeadHost(survey, holding) };
+    const lack =
+      folderSchedules(view).length > 0
+        ? 'no backup yet'
+        : 'no backup of the cluster with restic is scheduled';
+    const none: SurvivalAnswer = { verdict: 'no', text: isOn ? lack : 'its backups are off' };
+    return { ...data, dead_host: none, deletion: none, fire: none };
+  });
 }

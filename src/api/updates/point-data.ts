@@ -147,8 +147,7 @@ export function* cautionsFor(view: View, apps: readonly App[]): Generator<string
   const saved = new Set(apps.flatMap(databasesToSave).map(({ id }) => id));
   for (const app of apps) {
     for (const privilege of app.containers.values().flatMap(({ privileges = [] }) => privileges))
-      if (privilege.kind === 'folder')
-        yield `The host folder "${privilege.name}" is neither backed up nor restored`;
+      if (privilege.kind === 'folder') yield `Restore points leave out the host folder "${privilege.name}"`;
     for (const volume of app.volumes.values())
       if (usersOf(view, app, volume).length === 0)
         yield `The volume "${volume.name}" of "${app.name}" is not mounted, so new restore points leave it out`;

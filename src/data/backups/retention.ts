@@ -5,6 +5,7 @@ import { isPointSchedule } from '../../ledger/backups/point-schedules.ts';
 import { needsRun } from '../../ledger/restore-points/points.ts';
 import type { View } from '../../ledger/view.ts';
 import { nextTick } from '../../dynos/schedule/schedule.ts';
+import { lastRunsWithFolders } from './folder-rules.ts';
 
 const FAILURES_KEPT = 10;
 
@@ -16,7 +17,8 @@ export function expiredOfSchedule(view: View, schedule: BackupSchedule): readonl
   const app = subject.type === 'cluster' ? undefined : view.apps.get(subject.app);
   const newest = runs.find(({ error }) => error === null)?.serial ?? 0;
   // A site also backs up after changes, and a busy hour must not displace a week.
-  const spared = isOfficeTarget(target) ? lastOfEachPeriod(runs, schedule) : [];
+  const ofPeriods = isOfficeTarget(target) ? lastOfEachPeriod(runs, schedule) : [];
+  const spared = [...ofPeriods, ...lastRunsWithFolders(view, runs)];
   return [
     ...expiredRuns(
       runs.filter(({ point }) => point === undefined),

@@ -15,6 +15,7 @@ import {
 } from '../body-fields.ts';
 import { type BackupBody, MEDIA } from './backup-types.ts';
 import { PROOF_DATABASES_MAX, PROOF_ENGINES, PROOF_OUTCOMES, PROOF_TEXT_MAX } from './proof-types.ts';
+import { FOLDER_NAME_PATTERN } from '../folders/folder-types.ts';
 
 export const BACKUP_ERROR_LENGTH_MAX = 1_000;
 export const UNSETTLED_MAX = { paths: 10, length: 200 } as const;
@@ -54,11 +55,19 @@ export const snapshotShape = z.object({
   bytes: count,
   restic,
 });
+export const folderSnapshotShape = snapshotShape.extend({
+  name: matching<string>(FOLDER_NAME_PATTERN),
+  choice: name,
+  medium: z.enum(MEDIA).optional(),
+  unread: count.optional(),
+  isShrunk: z.boolean().optional(),
+});
 export const snapshotsShape = z.object({
   repository: backupFileName,
   list: z.array(snapshotShape),
   between: z.array(snapshotShape).optional(),
   ledger: snapshotShape.extend({ salt: id, sha256: blob, intactAt: count }).optional(),
+  folders: z.array(folderSnapshotShape).optional(),
 });
 const file = z.object({
   name: backupFileName.nullable(),

@@ -104,6 +104,19 @@ export type LedgerSnapshot = Snapshot & {
   readonly intactAt: number;
 };
 
+/** A host folder in a backup of the cluster. Its `volume` is null. */
+export type FolderSnapshot = Snapshot & {
+  readonly name: string;
+  /** The op that had turned the folder's backups on. Only snapshots with the same one are compared by size. */
+  readonly choice: string;
+  /** What the target is on, compared with the folder. Set if the target is a directory on the folder's host. */
+  readonly medium?: Medium | undefined;
+  /** The number of files and folders that it lacks because they could not be read. */
+  readonly unread?: number | undefined;
+  /** It has so little of the previous one that a disk may have been missing. */
+  readonly isShrunk?: boolean | undefined;
+};
+
 /** `list` has the newest first. */
 export type Snapshots = {
   readonly repository: string;
@@ -112,6 +125,7 @@ export type Snapshots = {
   readonly between?: readonly Snapshot[] | undefined;
   /** Absent if the archive holds the ledger. */
   readonly ledger?: LedgerSnapshot | undefined;
+  readonly folders?: readonly FolderSnapshot[] | undefined;
 };
 
 /**

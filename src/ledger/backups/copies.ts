@@ -39,7 +39,7 @@ export function isSaved(copy: Copy): copy is SavedCopy {
   return copy.kind === 'scheduled' || copy.kind === 'manual' || copy.kind === 'trash';
 }
 
-export function scheduledCopy(stored: StoredBackup): SavedCopy {
+export function scheduledCopy(stored: StoredBackup): Extract<SavedCopy, { kind: 'scheduled' }> {
   const { schedule, run, file } = stored;
   // A snapshot of a mirror can be older than its run.
   const at = Math.min(run.at, file.restic?.treeAt ?? run.at);

@@ -22,8 +22,8 @@ export function snapshotsOf(
 }
 
 /** All that a backup keeps in its repository, whole or partial. */
-export function allSnapshots({ list, between = [], ledger }: Snapshots): readonly Snapshot[] {
-  return [...list, ...between, ...(ledger === undefined ? [] : [ledger])];
+export function allSnapshots({ list, between = [], ledger, folders = [] }: Snapshots): readonly Snapshot[] {
+  return [...list, ...between, ...folders, ...(ledger === undefined ? [] : [ledger])];
 }
 
 export function fileOfSnapshot(
@@ -40,7 +40,9 @@ export function repositoryOfFile({ name, restic, snapshots }: BackupFile): strin
 
 /** Counts each volume once. */
 export function snapshotBytes(snapshots: Snapshots | undefined): number {
-  return new Map(snapshots?.list.map(({ volume, bytes }) => [volume, bytes]))
-    .values()
-    .reduce((sum, bytes) => sum + bytes, snapshots?.ledger?.bytes ?? 0);
+  const volumes = new Map(snapshots?.list.map((each) => [each.volume, each]));
+  return [...volumes.values(), ...(snapshots?.folders ?? [])].reduce(
+    (sum, { bytes }) => sum + bytes,
+    snapshots?.ledger?.bytes ?? 0,
+  );
 }

@@ -72,6 +72,8 @@ export const CLUSTER_TELLERS = {
   'acme.set': () => change`Changed the account for automatic certificates`,
   'acme.dns': ({ hook }) => change`${setOrRemoved(hook)} the hook for DNS challenges`,
   'folder.set': ({ name, host, place }) => change`${added(place !== null)} the folder ${name} on ${{ host }}`,
+  'folder.backups': ({ name, isOn }) =>
+    change`Turned ${isOn ? 'on' : 'off'} the backups of the folder ${name}`,
   'image.registry': ({ host, access }) => change`${setOrRemoved(access)} the access to the registry ${host}`,
   'provider.set': ({ provider }) => ({
     ...change`Configured the add-on provider ${provider}`,

@@ -3,9 +3,10 @@ import { z } from 'zod';
 import { PlatformError } from '../../errors.ts';
 import { anywhere, type Area } from '../area.ts';
 import { matching, peer, text } from '../body-fields.ts';
+import type { CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
-import { headsOf } from '../register.ts';
+import { headsOf, writtenBy } from '../register.ts';
 import { applyFolder, placeKey } from './fold-folders.ts';
 import { FOLDER_NAME_PATTERN, type FolderBody, type FolderCommand } from './folder-types.ts';
 
@@ -22,12 +23,24 @@ export const folderArea: Area<FolderBody, FolderCommand> = {
       host: peer,
       place: folderPlace.nullable(),
     }),
+    'folder.backups': z.object({ name: matching<string>(FOLDER_NAME_PATTERN), isOn: z.boolean() }),
   },
-  folds: { 'folder.set': ({ folders }, op, body) => ({ folders: applyFolder(folders, op, body) }) },
-  commands: { 'folder.set': { home: anywhere, decide: setFolder } },
+  folds: {
+    'folder.set': ({ folders }, op, body) => ({ folders: applyFolder(folders, op, body) }),
+    'folder.backups': ({ folderBackups }, op, { name, isOn }) => ({
+      folderBackups: new Map(folderBackups).set(name, writtenBy(op, folderBackups?.get(name), isOn)),
+    }),
+  },
+  commands: {
+    'folder.set': { home: anywhere, decide: setFolder },
+    'folder.backups': { home: anywhere, decide: chooseBackups },
+  },
 };
 
-function setFolder({ view, state }: Fold, { name, host, place }: FolderCommand): readonly OpDraft[] {
+function setFolder(
+  { view, state }: Fold,
+  { name, host, place }: CommandOf<'folder.set'>,
+): readonly OpDraft[] {
   const before = view.folders.get(name)?.get(host) ?? null;
   if (dequal(before, place)) return [];
   if (
@@ -40,4 +53,12 @@ function setFolder({ view, state }: Fold, { name, host, place }: FolderCommand):
   }
   const parents = headsOf(state.folders.get(placeKey({ name, host })));
   return [{ parents, body: { kind: 'folder.set', name, host, place } }];
+}
+
+function chooseBackups(
+  { view, state }: Fold,
+  { name, isOn }: CommandOf<'folder.backups'>,
+): readonly OpDraft[] {
+  if ((view.backedUpFolders?.has(name) ?? false) === isOn) return [];
+  return [{ parents: headsOf(state.folderBackups?.get(name)), body: { kind: 'folder.backups', name, isOn } }];
 }

@@ -1,4 +1,4 @@
-import type { PeerId } from '../../ids.ts';
+import type { OpId, PeerId } from '../../ids.ts';
 
 export const FOLDER_NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,62}$/;
 
@@ -16,8 +16,17 @@ export type FolderPlace = {
 /** A null place removes the folder from the host. */
 type Fields = { readonly name: string; readonly host: PeerId; readonly place: FolderPlace | null };
 
-export type FolderBody = { readonly kind: 'folder.set' } & Fields;
-export type FolderCommand = { readonly type: 'folder.set' } & Fields;
+/** Whether backups of the cluster include the folder. */
+type Choice = { readonly name: string; readonly isOn: boolean };
+
+export type PlaceBody = { readonly kind: 'folder.set' } & Fields;
+export type FolderBody = PlaceBody | ({ readonly kind: 'folder.backups' } & Choice);
+export type FolderCommand =
+  | ({ readonly type: 'folder.set' } & Fields)
+  | ({ readonly type: 'folder.backups' } & Choice);
 
 /** By name, then by host. Both are sorted, and each folder has a host. */
 export type Folders = ReadonlyMap<string, ReadonlyMap<PeerId, FolderPlace>>;
+
+/** The folders whose backups are on, sorted by name, each with the op that turned them on. */
+export type BackedUpFolders = ReadonlyMap<string, OpId>;

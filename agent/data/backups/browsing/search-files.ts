@@ -8,6 +8,7 @@ import {
   fileVersions,
   type Findings,
   newestFirst,
+  VERSIONS_MAX,
   volumeKey,
 } from '../../../../src/api/files/file-versions.ts';
 import type { RawEntry } from '../../../../src/api/files/folder-page.ts';
@@ -22,7 +23,6 @@ export type Searchable = {
 };
 type Searched = Searchable & FindReply;
 
-const VERSIONS_MAX = 200;
 /** As many as a host reads at a time. */
 const LANE_WIDTH = 2;
 const GAPS = { timeout: 'The time ran out', too_many: 'Too many names match. Use a longer name' } as const;

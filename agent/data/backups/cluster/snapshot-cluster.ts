@@ -30,6 +30,7 @@ import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
 import { unpackArchive } from '../../lib/volume-tar.ts';
 import { askBackupPeer } from '../backup-service.ts';
 import { type TakenSnapshots, fetchBlob, neededBlobs, refuseLedger } from '../cluster-archive.ts';
+import type { ReadFolders } from '../host-folders/folder-backups.ts';
 import { type BackupParts, RESTIC_MS, isPeerAlive, serversIn } from '../parts.ts';
 import { makeSnapshot, type SnapshotSource } from '../restic/make-snapshot.ts';
 import type { Repository } from '../restic/repository-files.ts';
@@ -68,7 +69,11 @@ export class ClusterSnapshots implements AsyncDisposable {
   }
 
   /** @param runOther runs the schedule of a volume that this one leaves out */
-  async take(runOther: RunSchedule, watchHere: WatchHere): Promise<TakenSnapshots> {
+  async take(
+    runOther: RunSchedule,
+    watchHere: WatchHere,
+    readFolders: () => Promise<ReadFolders>,
+  ): Promise<TakenSnapshots> {
     const parts = this.#parts;
     const view = parts.localPeer.view();
     const named = allVolumes(view).flatMap((rows) => filesNamedIn(view, serversIn(parts, view), rows));
@@ -107,6 +112,7 @@ export class ClusterSnapshots implements AsyncDisposable {
     for (const other of schedulesToFollow(view, this.#schedule, named)) await runOther(other);
     for (const [volume, packed] of this.packed)
       await this.#storeServer(volume, packed, packedAt.get(volume) ?? at);
+    const { folders, faults } = await readFolders();
     const ledger = await this.#storeLedger().catch((err: unknown) => {
       this.#job.signal.throwIfAborted();
       parts.log.warn({ err }, 'the ledger in the repository is unusable, so this backup sends all of it');
@@ -117,8 +123,17 @@ export class ClusterSnapshots implements AsyncDisposable {
       list: this.#made,
       ...(between.length > 0 && { between }),
       ...(ledger && { ledger }),
+      ...(folders.length > 0 && { folders }),
     };
-    return { at, snapshots, target: this.#schedule.target, blobs, packed: this.packed, failed: this.failed };
+    return {
+      at,
+      snapshots,
+      target: this.#schedule.target,
+      blobs,
+      packed: this.packed,
+      failed: this.failed,
+      faults,
+    };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

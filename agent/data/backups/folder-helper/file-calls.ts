@@ -20,6 +20,7 @@ import {
 import { join, relative } from 'node:path';
 import { makeFolderDurably, moveDurably, syncFolder } from '../../../../outside/replace.ts';
 import { PacedFile } from '../../../lib/files/paced-file.ts';
+import { HOST_FOLDER_CALLS } from '../host-folders/folder-calls.ts';
 import { makeFolderAs, passRightsOn, widen } from './folder-rights.ts';
 
 type Entry = {
@@ -52,6 +53,7 @@ const FUSE = 0x65735546;
 
 /** In the agent, use these only for its data directory. */
 export const DIRECT_CALLS = {
+  ...HOST_FOLDER_CALLS,
   makeFolderDurably,
   makeFolderAs,
   passRightsOn,

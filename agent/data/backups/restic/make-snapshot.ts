@@ -9,7 +9,7 @@ import { mustFit } from '../target-room.ts';
 import type { Repository } from './repository-files.ts';
 import { resticVersionOn } from './restic-hosts.ts';
 import { type Restic, withRestic } from './restic.ts';
-import { type MadeSnapshot, SnapshotSeries } from './snapshot-series.ts';
+import { type LiveFolder, type MadeSnapshot, SnapshotSeries } from './snapshot-series.ts';
 import { removeUnrecorded } from './upkeep.ts';
 import { whenUnlocked } from './when-unlocked.ts';
 
@@ -19,7 +19,7 @@ const SPARE_BYTES = 32 * 1024 ** 2;
 const VERSION_WITH_COMPRESSION = 14;
 
 /** A volume, a folder that nothing changes, or a folder that others may change and that is read as it comes. */
-export type SnapshotSource = VolumeRef | string | { readonly live: string };
+export type SnapshotSource = VolumeRef | string | LiveFolder;
 
 /**
  * Backs up one instant of a volume whose files are on this host, or a folder that nothing changes.
@@ -81,7 +81,7 @@ async function read(
 ): Promise<StillResult<MadeSnapshot>> {
   const at = Date.now();
   if (typeof source === 'string') return { result: await series.backUp({ folder: source, at, signal }) };
-  if ('live' in source) return { result: await series.backUp({ folder: source.live, at, signal }, true) };
+  if ('live' in source) return { result: await series.backUp({ folder: source.live, at, signal }, source) };
   return await stillTrees.read(source, {
     since: () => series.since(),
     work: (tree) => series.backUp(tree),

@@ -16,6 +16,8 @@ export type SnapshotRestore = {
   readonly into: string;
   /** The only file or folder to restore, relative to the volume's root. */
   readonly path: string | null;
+  /** Limits a restore without `path` to these. One that the backup lacks is skipped. */
+  readonly only?: readonly string[];
   /** Receives the total bytes fetched so far. */
   readonly onBytes?: ((bytes: number) => void) | undefined;
 };
@@ -24,7 +26,7 @@ export type SnapshotRestore = {
 export async function restoreSnapshot(
   parts: BackupParts,
   backup: StoredSnapshot,
-  { into, path, onBytes }: SnapshotRestore,
+  { into, path, only = [], onBytes }: SnapshotRestore,
 ): Promise<void> {
   if (isTarSnapshot(backup))
     return unpackArchive(readTarSnapshot(parts, backup), into, (bytes) => onBytes?.(bytes), path);
@@ -38,6 +40,7 @@ export async function restoreSnapshot(
   const restore = async (restic: Restic, signal: AbortSignal): Promise<void> => {
     const args = ['restore', id, `--target=${into}`];
     if (path !== null) args.push(includeFlag(wanted));
+    args.push(...only.map((each) => includeFlag(join('/', folder, each))));
     if (restic.version >= VERSION_WITH_SPARSE) args.push('--sparse');
     try {
       await restic.run(args, { afterRead });
@@ -60,7 +63,11 @@ export async function restoreSnapshot(
 
 /** restic lists each byte that is not UTF-8 as U+FFFD, and silently skips a pattern that matches nothing. */
 export function includeFlag(path: string): string {
-  return `--include=${path.replaceAll(/[\\*?[]/g, '\\$&').replaceAll('\uFFFD', '?')}`;
+  return `--include=${literalPattern(path).replaceAll('\uFFFD', '?')}`;
+}
+
+export function literalPattern(path: string): string {
+  return path.replaceAll(/[\\*?[]/g, '\\$&');
 }
 
 /** Replaces a folder by its only child, which has the owner, mode and attributes of the volume's root. */

@@ -2,5 +2,7 @@
 # Kills restic once stdin closes, so that it never outlives the agent. Data for restic comes on descriptor 4.
 exec 3<&0
 (read -r _ <&3; kill -KILL -$$) >/dev/null 2>&1 &
+# The agent would hang with a share if it entered the folder before the start of this script.
+[ -z "$KITH_FOLDER" ] || cd -P "$KITH_FOLDER" || exit
 case " $* " in *' --stdin '*) exec restic "$@" <&4 3<&- 4<&- ;; esac
 exec restic "$@" </dev/null 3<&-

@@ -62,8 +62,7 @@ export async function runRestic(
   const seen = { partLine: '', skipped: '' };
   const child = new Child('/bin/sh', ['-c', GUARDED, 'kith-restic', ...args], {
     ...asBulk(),
-    cwd,
-    env: { PATH: process.env['PATH'], ...env },
+    env: { PATH: process.env['PATH'], ...env, KITH_FOLDER: cwd },
     isGroup: true,
     ...(input && { stdio: ['pipe', 'pipe', 'pipe', 'ignore', 'pipe'] }),
     signal,

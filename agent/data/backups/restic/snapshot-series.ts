@@ -22,6 +22,12 @@ const report = z.object({
   total_files_processed: z.number().optional(),
 });
 
+export type LiveFolder = {
+  readonly live: string;
+  readonly flags?: readonly string[];
+  /** Gets each path that vanished or could not be read, relative to the folder. */
+  readonly onUnread?: (path: string) => void;
+};
 type Parent = { readonly id: BlobId; readonly folder: string | undefined; readonly at: number | null };
 export type MadeSnapshot = {
   readonly id: BlobId;
@@ -59,13 +65,13 @@ export class SnapshotSeries implements AsyncDisposable {
     return this.#parent?.at ?? null;
   }
 
-  /** @param isLive others may change the folder, so a file that cannot be read is only listed */
-  async backUp(tree: StillTree, isLive: boolean = false): Promise<MadeSnapshot> {
+  /** @param live set if others may change the folder, so a file that cannot be read is only listed */
+  async backUp(tree: StillTree, live?: LiveFolder): Promise<MadeSnapshot> {
     const { name, resticWorkspace, restic, job, beforeWrite } = this.#parts;
     const [parent, at] = [this.#parent, Math.floor(tree.at)];
     await using paths = await backupPaths(
       tree,
-      isLive ? undefined : parent?.folder,
+      live === undefined ? parent?.folder : undefined,
       resticWorkspace.temporary,
     );
     const flags = [
@@ -74,17 +80,20 @@ export class SnapshotSeries implements AsyncDisposable {
       parent === null ? '--force' : `--parent=${parent.id}`,
       ...(tree.ignoresCtime === true ? ['--ignore-ctime'] : []),
       ...(tree.bytes !== undefined && restic.version >= VERSION_WITH_NO_SCAN ? ['--no-scan'] : []),
+      ...(live?.flags ?? []),
     ];
     const seen: { id?: BlobId; bytes?: number; files?: number; progress?: number; unread?: UnsettledFiles } =
       {};
     const onUnread = (path: string): void => {
-      seen.unread = withUnsettled(seen.unread, relative(tree.folder, resolve(dirname(tree.folder), path)));
+      const inside = relative(tree.folder, resolve(dirname(tree.folder), path));
+      seen.unread = withUnsettled(seen.unread, inside);
+      live?.onUnread?.(inside);
     };
     try {
       await restic.run(['backup', '--json', ...flags, ...paths.args], {
         cwd: paths.cwd,
         signal: tree.signal,
-        ...(isLive && { onUnread }),
+        ...(live && { onUnread }),
         beforeWrite: (file, bytes) => {
           if (!file.startsWith('snapshots/')) return beforeWrite(file, bytes);
           // Old versions print only the start of the id.

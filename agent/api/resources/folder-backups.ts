@@ -1,0 +1,137 @@
+import {
+  folderResource,
+  type FolderResource,
+  type FolderRestoreResource,
+} from '../../../src/api/data/folder.ts';
+import type { BodyOf } from '../../../src/api/endpoint.ts';
+import type { folderEndpoints } from '../../../src/api/endpoints/kith-folders.ts';
+import type { FileSource } from '../../../src/api/files/file-sources.ts';
+import type { FileSearchResource, FoundFileResource } from '../../../src/api/files/file-types.ts';
+import { comparedWith, missingFirst, VERSIONS_MAX } from '../../../src/api/files/file-versions.ts';
+import { decodeRaw } from '../../../src/api/files/raw-path.ts';
+import { peerRef } from '../../../src/api/peer-names.ts';
+import { folderStates, hostOfFolder, whyNoFolderBackups } from '../../../src/data/backups/folder-rules.ts';
+import { mustFindFolder } from '../../../src/dynos/folders/mount-rules.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
+import { shortBackupId } from '../../../src/ledger/backups/describe-backup.ts';
+import { folderBackups } from '../../../src/ledger/backups/folder-backups.ts';
+import { FORMAT_WITH_FOLDER_BACKUPS } from '../../../src/ledger/format.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
+import { type ApiRequest, ok } from '../api.ts';
+import type { Reply } from '../reply.ts';
+import { noteAction } from './noted-actions.ts';
+
+export async function chooseBackups(
+  request: ApiRequest,
+  { backups: isOn }: BodyOf<typeof folderEndpoints.update>,
+): Promise<Reply<FolderResource>> {
+  const name = request.param('folder');
+  if (isOn || request.view().backedUpFolders?.has(name) !== true) mustFindFolder(request.view(), name);
+  if (isOn) {
+    mustHaveUpgraded(request.peers(), FORMAT_WITH_FOLDER_BACKUPS, 'backups of host folders');
+    const ready = folderStates(request.view(), request.peers(), name).filter(
+      ({ state }) => state === 'ready',
+    );
+    await Promise.all(ready.map(({ peer }) => request.api.backups.folders.mustRead(peer, name)));
+  }
+  await request.command({ type: 'folder.backups', name, isOn });
+  const folder = folderResource(request.view(), request.peers(), name);
+  const expiry =
+    folder.last_backup == null ? null : `The backups that have "${name}" expire as new ones are made`;
+  const warning = isOn ? whyNoFolderBackups(request.view()) : expiry;
+  return ok({ ...folder, warnings: warning === null ? [] : [warning] });
+}
+
+export async function restoreFolder(
+  request: ApiRequest,
+  { backup: id, path = null, overwrite = false }: BodyOf<typeof folderEndpoints.restore>,
+): Promise<Reply<FolderRestoreResource>> {
+  const [name, view] = [request.param('folder'), request.view()];
+  if (overwrite && path === null)
+    throw new PlatformError('invalid_params', 'Cannot overwrite a whole host folder', {
+      hint: 'Name the file or folder to replace in "path"',
+    });
+  const places = mustFindFolder(view, name);
+  const all = folderBackups(view, name);
+  const backup = all.find(({ run }) => shortBackupId(run).toLowerCase() === id.toLowerCase());
+  if (backup === undefined)
+    throw notFound(
+      'backup',
+      `Couldn't find a backup "${id}" that has the folder "${name}".`,
+      all[0] === undefined ? 'See `kith folders`' : `The newest one is ${shortBackupId(all[0].run)}`,
+    );
+  const host = hostOfFolder(view, request.peers(), name);
+  if ('obstacle' in host)
+    throw new PlatformError('unavailable', host.obstacle, {
+      hint: `Mount its disk, or give it another place with \`kith folders:add ${name} PATH\``,
+    });
+  const asked = { name, snapshot: backup.snapshot.id, path, overwrites: overwrite };
+  const { added, replaced, bytes, warnings } = await request.api.backups.folders.restore(host.peer, asked);
+  if (added + replaced > 0)
+    await noteAction(
+      request,
+      null,
+      `Restored files in the host folder ${name} from backup ${shortBackupId(backup.run)}`,
+    );
+  const { unread = 0, isShrunk = false } = backup.snapshot;
+  const isShared = places.values().every(({ fileSystem }) => /^(?:nfs|cifs|smb3|ceph|fuse)/.test(fileSystem));
+  const hasOthers = folderStates(view, request.peers(), name).length > 1 && !isShared;
+  return ok({
+    peer: peerRef(view, host.peer),
+    added,
+    replaced,
+    bytes,
+    warnings: [
+      ...warnings,
+      ...(unread > 0 || isShrunk
+        ? ['This backup may lack files. To add more, repeat this with an older one']
+        : []),
+      ...(hasOthers && added + replaced > 0
+        ? ["Kith does not copy the files to the folder's other hosts"]
+        : []),
+    ],
+  });
+}
+
+/** A host folder is not walked, because it may be huge or slow. It is only asked for the paths that its backups have. */
+export async function searchWithFolders(
+  request: ApiRequest,
+  sources: readonly FileSource[],
+  search: (sources: readonly FileSource[]) => Promise<FileSearchResource>,
+): Promise<FileSearchResource> {
+  const groups = Map.groupBy(sources, ({ app, name }) => (app === null ? name : null));
+  if (groups.keys().every((name) => name === null)) return await search(sources);
+  const results = await Promise.all(
+    [...groups].map(async ([name, some]) => {
+      const found = await search(some);
+      return name === null ? found : { ...found, files: await withStates(request, name, found.files) };
+    }),
+  );
+  return {
+    files: results
+      .flatMap(({ files }) => files)
+      .sort(missingFirst)
+      .slice(0, VERSIONS_MAX),
+    total: results.reduce((sum, { total }) => sum + total, 0),
+    searched: results.reduce((sum, { searched }) => sum + searched, 0),
+    unsearched: results.flatMap(({ unsearched }) => unsearched),
+  };
+}
+
+async function withStates(
+  request: ApiRequest,
+  name: string,
+  files: readonly FoundFileResource[],
+): Promise<readonly FoundFileResource[]> {
+  const host = hostOfFolder(request.view(), request.peers(), name);
+  const paths = [...new Set(files.map(({ id }) => decodeRaw(id)))];
+  const present =
+    'peer' in host
+      ? await request.api.backups.folders.lookUp(host.peer, name, paths).catch(() => null)
+      : null;
+  return files.map((file) => ({
+    ...file,
+    state: present === null ? 'unknown' : comparedWith(file, present),
+    has_volume: request.view().folders.has(name),
+  }));
+}

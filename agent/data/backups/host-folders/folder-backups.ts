@@ -1,0 +1,196 @@
+/* A host folder is one more snapshot in a backup of the cluster. A host that has the folder reads and restores it. */
+import type { RawEntry } from '../../../../src/api/files/folder-page.ts';
+import { peerRef } from '../../../../src/api/peer-names.ts';
+import {
+  expectedBytes,
+  foldersOfSchedule,
+  hostOfFolder,
+  parentOfFolder,
+} from '../../../../src/data/backups/folder-rules.ts';
+import { explain, PlatformError } from '../../../../src/errors.ts';
+import type { PeerId } from '../../../../src/ids.ts';
+import type {
+  FolderBackups,
+  FolderRestore,
+  RestoredFiles,
+} from '../../../../src/interfaces/folder-backups.ts';
+import type { BackupSchedule, FolderSnapshot } from '../../../../src/ledger/backups/backup-types.ts';
+import { folderBackups } from '../../../../src/ledger/backups/folder-backups.ts';
+import { askPeer } from '../../../lib/peer-service/ask.ts';
+import { serve } from '../../../lib/peer-service/serve.ts';
+import { within } from '../../../lib/waiting/within.ts';
+import { mustReachPeer } from '../backup-service.ts';
+import { entriesReply, LOOK_UP_PATHS_MAX } from '../browsing/file-service.ts';
+import { type BackupParts, RESTIC_MS } from '../parts.ts';
+import type { Repository } from '../restic/repository-files.ts';
+import { repositoryOf } from '../restic/restic-hosts.ts';
+import { pendingNotes } from '../restic/upkeep.ts';
+import type { BackupJob, RunningBackups } from '../running-backups.ts';
+import {
+  type FolderReading,
+  type FolderRequest,
+  folderService,
+  type ReadOrder,
+  readingReply,
+  restoreReply,
+} from './folder-service.ts';
+import { reachFolder } from './reach-folder.ts';
+import { readFolder } from './read-folder.ts';
+import { restoreFolder } from './restore-folder.ts';
+
+/** Time for another peer's op to arrive. */
+const ARRIVAL_MS = 10_000;
+/** Allows for a disk that spins up. */
+const ANSWER_MS = 45_000;
+
+export type ReadFolders = { readonly folders: readonly FolderSnapshot[]; readonly faults: readonly string[] };
+
+export class AgentFolderBackups implements FolderBackups {
+  readonly #parts: BackupParts;
+  readonly #running: RunningBackups;
+  /** The folders that this host is restoring. */
+  readonly #restoring = new Set<string>();
+
+  constructor(parts: BackupParts, running: RunningBackups) {
+    this.#parts = parts;
+    this.#running = running;
+  }
+
+  serve(): void {
+    serve(this.#parts.mesh, folderService, (request) => this.#answer(request));
+  }
+
+  async mustRead(peer: PeerId, name: string): Promise<void> {
+    await this.#ask(peer, { do: 'check', name }, ANSWER_MS);
+  }
+
+  async lookUp(peer: PeerId, name: string, paths: readonly string[]): Promise<readonly RawEntry[]> {
+    const found: RawEntry[] = [];
+    for (let at = 0; at < paths.length; at += LOOK_UP_PATHS_MAX) {
+      const some = paths.slice(at, at + LOOK_UP_PATHS_MAX);
+      found.push(
+        ...entriesReply.parse(await this.#ask(peer, { do: 'lookUp', name, paths: some }, ANSWER_MS)),
+      );
+    }
+    return found;
+  }
+
+  async restore(peer: PeerId, restore: FolderRestore): Promise<RestoredFiles> {
+    return restoreReply.parse(await this.#ask(peer, { do: 'restore', ...restore }, RESTIC_MS));
+  }
+
+  /** The snapshots for one backup of the cluster. A folder that fails leaves the rest of that backup intact. */
+  async readAll(schedule: BackupSchedule, repository: Repository, job: BackupJob): Promise<ReadFolders> {
+    const { localPeer, resticWorkspace } = this.#parts;
+    const all = { folders: [] as FolderSnapshot[], faults: [] as string[] };
+    for (const name of foldersOfSchedule(localPeer.view(), schedule)) {
+      const at = Date.now();
+      const { snapshot, faults } = await this.#readOne(name, schedule, repository, job).catch(
+        (error: unknown) => {
+          job.signal.throwIfAborted();
+          return { snapshot: null, faults: [`The host folder "${name}" is left out: ${explain(error)}`] };
+        },
+      );
+      all.faults.push(...faults);
+      if (snapshot === null) continue;
+      await resticWorkspace.note(pendingNotes(repository.name), `snapshots/${snapshot.id}`);
+      all.folders.push({ ...snapshot, at });
+    }
+    return all;
+  }
+
+  async #readOne(
+    name: string,
+    schedule: BackupSchedule,
+    repository: Repository,
+    job: BackupJob,
+  ): Promise<FolderReading> {
+    const { localPeer } = this.#parts;
+    const view = localPeer.view();
+    const choice = view.backedUpFolders?.get(name);
+    if (choice === undefined) return { snapshot: null, faults: [] };
+    const host = hostOfFolder(view, localPeer.peers(), name, schedule);
+    if ('obstacle' in host)
+      return { snapshot: null, faults: [`${host.obstacle}, so it is left out. See \`kith folders\``] };
+    const order: ReadOrder = {
+      do: 'read',
+      name,
+      schedule: schedule.id,
+      repository: repository.name,
+      choice,
+      parent: parentOfFolder(view, name, schedule.id, host.peer),
+      expectedBytes: expectedBytes(view, name),
+    };
+    return host.peer === localPeer.self
+      ? await this.#read(order, repository, job)
+      : readingReply.parse(await this.#ask(host.peer, order, RESTIC_MS));
+  }
+
+  #read(order: ReadOrder, repository: Repository, job: BackupJob): Promise<FolderReading> {
+    this.#mustBeAtRest(order.name);
+    return readFolder(this.#parts, repository, order, job);
+  }
+
+  async #answer(asked: FolderRequest): Promise<unknown> {
+    const parts = this.#parts;
+    const { localPeer } = parts;
+    if (asked.do === 'read') {
+      const repository = await this.#arrived(() => {
+        const schedule = localPeer.view().backups.schedules.get(asked.schedule);
+        return schedule?.repository === asked.repository ? (repositoryOf(schedule) ?? undefined) : undefined;
+      });
+      using job = this.#running.start(asked.schedule);
+      return await this.#read(asked, repository, job);
+    }
+    await this.#arrived(() => localPeer.view().folders.get(asked.name)?.get(localPeer.self));
+    if (asked.do === 'restore') return await this.#restore(asked);
+    const { calls, root } = await reachFolder(parts, asked.name);
+    return asked.do === 'check' ? null : await calls.lookUp(root, asked.paths);
+  }
+
+  async #restore(asked: FolderRestore): Promise<RestoredFiles> {
+    const backup = await this.#arrived(() =>
+      folderBackups(this.#parts.localPeer.view(), asked.name).find(
+        ({ snapshot }) => snapshot.id === asked.snapshot,
+      ),
+    );
+    this.#mustBeAtRest(asked.name);
+    this.#restoring.add(asked.name);
+    try {
+      return await restoreFolder(this.#parts, backup, asked);
+    } finally {
+      this.#restoring.delete(asked.name);
+    }
+  }
+
+  #mustBeAtRest(name: string): void {
+    if (!this.#restoring.has(name)) return;
+    throw new PlatformError('conflict', `"${this.#parts.name}" is still restoring the folder "${name}"`, {
+      hint: 'Try again when that has ended',
+    });
+  }
+
+  #ask(peer: PeerId, request: FolderRequest, withinMs: number): Promise<unknown> {
+    const { localPeer, mesh, closing } = this.#parts;
+    const host = peerRef(localPeer.view(), peer).name;
+    const late = (): Error =>
+      new PlatformError('timeout', `The folder "${request.name}" does not respond on "${host}"`);
+    if (peer === localPeer.self) return within(this.#answer(request), withinMs, late);
+    mustReachPeer(this.#parts, peer);
+    return askPeer(mesh, peer, folderService, request, { withinMs, host, signal: closing });
+  }
+
+  async #arrived<T>(find: () => T | undefined): Promise<T> {
+    const { localPeer, closing, name } = this.#parts;
+    await localPeer.when(() => find() !== undefined, { withinMs: ARRIVAL_MS, signal: closing });
+    const found = find();
+    if (found !== undefined) return found;
+    throw new PlatformError(
+      'unavailable',
+      `The record of that folder or backup has not reached "${name}" yet`,
+      {
+        hint: 'Try again in a moment',
+      },
+    );
+  }
+}

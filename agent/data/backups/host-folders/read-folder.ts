@@ -1,0 +1,139 @@
+/*
+ * restic reads a host folder in place. Three guards keep a missing disk from becoming an empty backup:
+ *
+ * 1. The folder must be on its known mount before, during and after the reading (reach-folder.ts).
+ * 2. A folder without any bytes gets no snapshot, because Kith cannot recognize every mount point.
+ * 3. A snapshot with far fewer bytes than the last one is kept, but marked, because apps write into bare mount points.
+ *
+ * Each is a fault of the backup, and retention spares the folder's last good snapshot (src/data/backups/folder-rules.ts).
+ */
+import { basename, join } from 'node:path';
+import { DRAFT_PREFIX } from '../../../../src/data/backups/folder-batches.ts';
+import { hasShrunk, targetsInFolder } from '../../../../src/data/backups/folder-rules.ts';
+import { parseMounts } from '../../../../src/dynos/folders/mount-table.ts';
+import type { FolderSnapshot } from '../../../../src/ledger/backups/backup-types.ts';
+import { fileOfSnapshot } from '../../../../src/ledger/backups/snapshots.ts';
+import { isWithin } from '../../../../src/lib/limits/mount-paths.ts';
+import { largeSize } from '../../../../src/lib/text/large-size.ts';
+import { visibleText } from '../../../../src/lib/text/visible-text.ts';
+import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
+import { helperCalls } from '../folder-helper/helper-calls.ts';
+import { mediumOf } from '../folder-medium.ts';
+import type { BackupParts } from '../parts.ts';
+import { makeSnapshot } from '../restic/make-snapshot.ts';
+import { openFiles } from '../restic/open-files.ts';
+import type { Repository } from '../restic/repository-files.ts';
+import { literalPattern } from '../restic/restore-snapshot.ts';
+import { removeUnrecorded } from '../restic/upkeep.ts';
+import type { BackupJob } from '../running-backups.ts';
+import type { FolderReading, ReadOrder } from './folder-service.ts';
+import { type ReachedFolder, reachFolder, whileMounted } from './reach-folder.ts';
+
+/** These may number their files anew at each mount, and restic would then read all of them. */
+const WITHOUT_INODES = /^(?:cifs|smb3|vfat|exfat|fuse.*|9p|virtiofs)$/;
+/** Beyond this many, a file that restic has missed counts as unreadable, even if it was deleted. */
+const MISSED_MAX = 100_000;
+/** What Kith writes into a directory of backups. */
+const OWN_NAMES = ['kith-*', '.kith-*'];
+const SHOWN_LENGTH_MAX = 150;
+
+export async function readFolder(
+  parts: BackupParts,
+  repository: Repository,
+  order: ReadOrder,
+  job: BackupJob,
+): Promise<FolderReading> {
+  let reading: FolderReading | undefined;
+  try {
+    reading = await read(parts, repository, order, job);
+    return reading;
+  } finally {
+    const { name } = repository;
+    if (reading?.snapshot != null)
+      await parts.resticWorkspace.dropNote(name, `snapshots/${reading.snapshot.id}`);
+    // The next backup tries again.
+    else
+      await removeUnrecorded(parts, name, openFiles(parts, repository, parts.closing)).catch(() => undefined);
+  }
+}
+
+async function read(
+  parts: BackupParts,
+  repository: Repository,
+  { name, choice, parent, expectedBytes }: ReadOrder,
+  job: BackupJob,
+): Promise<FolderReading> {
+  const folder = await reachFolder(parts, name);
+  const loss = (found: string): string =>
+    `The folder "${name}" ${found} on "${parts.name}". Check its disk. If you deleted the files, run \`kith folders:add ${name} --no-backup\`, and then \`kith folders:add ${name} --backup\``;
+  const nothing = { snapshot: null, faults: expectedBytes > 0 ? [loss('is empty now')] : [] };
+  if (folder.isEmpty) return nothing;
+  const target = await localTarget(parts, repository);
+  const missed = { paths: [] as string[], more: 0 };
+  const onUnread = (path: string): void => {
+    // Only root may read it.
+    if (basename(path) === 'lost+found') return;
+    if (missed.paths.length < MISSED_MAX) missed.paths.push(path);
+    else missed.more += 1;
+  };
+  const source = { live: folder.root, flags: flagsFor(parts, folder, target), onUnread };
+  const last = parent && { peer: parent.peer, file: fileOfSnapshot(repository, parent) };
+  const at = Date.now();
+  const { file, unread } = await whileMounted(parts, folder, async (lost) => ({
+    file: await makeSnapshot(
+      parts,
+      repository,
+      source,
+      { ...job, signal: AbortSignal.any([job.signal, lost]) },
+      last,
+    ),
+    // A missed file that is still there was unreadable, or its disk was away for a moment.
+    unread: await folder.calls.stillThere(folder.root, missed.paths),
+  }));
+  const { sha256: id, bytes, restic } = file;
+  const count = unread.length + missed.more;
+  const example = visibleText((unread[0] || '.').slice(0, SHOWN_LENGTH_MAX));
+  const gap = `Cannot read ${count === 1 ? '' : `${count} files, such as `}"${example}" in the folder "${name}" on "${parts.name}". Check the disk, and the rights of the agent's user`;
+  if (bytes === 0 || restic === undefined) return count > 0 ? { snapshot: null, faults: [gap] } : nothing;
+  const isShrunk = hasShrunk(bytes, expectedBytes);
+  const host = { mounts: parseMounts(textOrEmpty('/proc/self/mountinfo')), sys: '/sys' };
+  const medium = target === null ? null : await mediumOf(host, target, [folder.root]);
+  const snapshot: FolderSnapshot = {
+    id,
+    volume: null,
+    peer: parts.localPeer.self,
+    at,
+    bytes,
+    restic,
+    name,
+    choice,
+    ...(medium !== null && { medium }),
+    ...(count > 0 && { unread: count }),
+    ...(isShrunk && { isShrunk }),
+  };
+  const shrinking = isShrunk
+    ? [loss(`has shrunk from ${largeSize(expectedBytes)} to ${largeSize(bytes)}`)]
+    : [];
+  return { snapshot, faults: count > 0 ? [gap] : shrinking };
+}
+
+/** The target's path without links, if it is a directory on this host. */
+async function localTarget({ localPeer }: BackupParts, { target }: Repository): Promise<string | null> {
+  if (target.type !== 'directory' || target.peer !== localPeer.self) return null;
+  return await helperCalls(target.path).realpath(target.path);
+}
+
+/** A backup of its own repository would double each night. */
+function flagsFor(
+  { localPeer }: BackupParts,
+  { name, root, found }: ReachedFolder,
+  target: string | null,
+): readonly string[] {
+  const targets = targetsInFolder(localPeer.view(), name).map((path) => join(root, path));
+  if (target !== null && isWithin(root, target)) targets.push(target);
+  return [
+    `--exclude=${DRAFT_PREFIX}*`,
+    ...targets.flatMap((path) => OWN_NAMES.map((names) => `--exclude=${literalPattern(path)}/${names}`)),
+    ...(WITHOUT_INODES.test(found.place.fileSystem) ? ['--ignore-inode'] : []),
+  ];
+}

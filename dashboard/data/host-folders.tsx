@@ -1,0 +1,78 @@
+import type { VNode } from 'preact';
+import type { FolderResource } from '../../src/api/data/folder.ts';
+import { stateText } from '../../src/lib/reports/folder-state.ts';
+import { filesLink } from '../files/links.ts';
+import { api } from '../lib/api.ts';
+import { formatSize } from '../lib/format.ts';
+import { useResource } from '../lib/resource.ts';
+import { mayAdminister } from '../lib/rights.ts';
+import { Section, Time } from '../parts/basics.tsx';
+import { DialogButton } from '../parts/dialog.tsx';
+import { Changed } from '../parts/notice.tsx';
+import { Table } from '../parts/table.tsx';
+import { WHILE_COPYING } from './limits.ts';
+
+export function HostFolders(): VNode | null {
+  const folders = useResource('/kith/folders').data ?? [];
+  if (folders.length === 0) return null;
+  return (
+    <Section title="Host folders">
+      <Table
+        rows={folders.map((folder) => ({ id: folder.name, ...folder }))}
+        empty=""
+        columns={{
+          Folder: ({ name }) => name,
+          Hosts: ({ hosts }) =>
+            hosts.map(({ peer, path, state }) => (
+              <div key={peer.id}>
+                {peer.name}:{path} {stateText(state)}
+              </div>
+            )),
+          Backups: ({ backups }) => (backups === true ? 'on' : 'off'),
+          'Last backup': ({ last_backup: last }) =>
+            last == null ? (
+              'never'
+            ) : (
+              <>
+                <Time at={last.created_at} /> <small>{formatSize(last.bytes)}</small>
+              </>
+            ),
+          Actions: (folder) => mayAdminister() && <Actions folder={folder} />,
+        }}
+      />
+    </Section>
+  );
+}
+
+function Actions({
+  folder: { name, backups, last_backup: last },
+}: {
+  readonly folder: FolderResource;
+}): VNode {
+  const verb = backups === true ? 'Turn off' : 'Turn on';
+  const run = (): Promise<FolderResource> =>
+    api.patch(`/kith/folders/${name}`, { backups: backups !== true }, WHILE_COPYING);
+  const result = ({ backups: isOn, warnings = [] }: FolderResource): VNode => (
+    <Changed text={`The backups of ${name} are ${isOn === true ? 'on' : 'off'}.`} warnings={warnings} />
+  );
+  return (
+    <>
+      <DialogButton
+        label={`${verb} backups`}
+        title={`${verb} the backups of ${name}`}
+        action={{ name: verb, run, result }}
+      >
+        <p>
+          {backups === true
+            ? 'New backups of the cluster leave the folder out. Those that have it expire as usual.'
+            : 'Each backup of the cluster with restic then includes the folder, so its target needs room for it. The first one reads all files.'}
+        </p>
+      </DialogButton>
+      {last != null && (
+        <a class="button" href={filesLink(`backup.${last.id}.folder.${name}`)}>
+          Browse or restore
+        </a>
+      )}
+    </>
+  );
+}

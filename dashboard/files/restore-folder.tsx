@@ -1,0 +1,50 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { restoreSummary } from '../../src/api/data/folder-words.ts';
+import { shownOf } from '../../src/api/files/raw-path.ts';
+import { WHILE_COPYING } from '../data/limits.ts';
+import { api } from '../lib/api.ts';
+import { formatSize } from '../lib/format.ts';
+import { Dialog, type Opened } from '../parts/dialog.tsx';
+import { Checkbox } from '../parts/fields.tsx';
+import { Changed } from '../parts/notice.tsx';
+import type { Place } from './links.ts';
+
+type Props = Place & Opened & { readonly onRestored?: () => void };
+
+/** For a backup of a host folder. */
+export function RestoreFolderDialog({ source, path, title, onClose, onRestored }: Props): VNode {
+  const [overwrite, setOverwrite] = useState(false);
+  const [, backup = ''] = source.id.split('.');
+  async function run(): Promise<VNode> {
+    const done = await api.post(
+      `/kith/folders/${source.volume}/restore`,
+      { backup, path: shownOf(path) || null, overwrite },
+      WHILE_COPYING,
+    );
+    if (done.added + done.replaced > 0) onRestored?.();
+    return <Changed text={restoreSummary(done, formatSize)} warnings={done.warnings} />;
+  }
+  return (
+    <Dialog
+      title={title}
+      onClose={onClose}
+      action={{
+        name: 'Restore',
+        run,
+        result: (shown) => shown,
+        confirm: overwrite ? source.volume : undefined,
+      }}
+    >
+      <p>This adds the files that the host folder {source.volume} lacks. It deletes nothing.</p>
+      {path !== '' && (
+        <Checkbox
+          label={`Also overwrite ${shownOf(path)}`}
+          name="overwrite"
+          hint="Kith keeps no copy of the present files."
+          onChange={setOverwrite}
+        />
+      )}
+    </Dialog>
+  );
+}

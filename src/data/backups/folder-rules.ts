@@ -1,0 +1,132 @@
+/* The decisions about backups of host folders. agent/data/backups/host-folders/read-folder.ts explains the guards. */
+import type { PeerId } from '../../ids.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import { activeBackupSchedules } from '../../ledger/backups/backup-duties.ts';
+import type { BackupRun, BackupSchedule, FolderSnapshot } from '../../ledger/backups/backup-types.ts';
+import { hostOfTarget, shortBackupId } from '../../ledger/backups/describe-backup.ts';
+import { folderBackups, folderSchedules, takesFolders } from '../../ledger/backups/folder-backups.ts';
+import type { View } from '../../ledger/view.ts';
+import { isWithin } from '../../lib/limits/mount-paths.ts';
+import { stateOn, stateText } from '../../lib/reports/folder-state.ts';
+
+/** A folder with less than this share of its bytes is more likely a bare mount point than a tidied library. */
+const REMAINING_SHARE_MIN = 0.1;
+
+/** The host that works on a folder, or a sentence on why none can. */
+export type FolderHost = { readonly peer: PeerId } | { readonly obstacle: string };
+
+export function foldersOfSchedule(view: View, schedule: BackupSchedule): readonly string[] {
+  return takesFolders(schedule) ? [...(view.backedUpFolders?.keys() ?? [])] : [];
+}
+
+/** What an admin must do before any folder gets a backup, or null. */
+export function whyNoFolderBackups(view: View): string | null {
+  if (folderSchedules(view).length > 0) return null;
+  return 'Host folders need a backup of the cluster with restic, and none is scheduled. Run `kith backups:schedule cluster --to TARGET --engine restic`';
+}
+
+/** The state of the folder on each member that has it. */
+export function folderStates(
+  view: View,
+  peers: readonly PeerStatus[],
+  name: string,
+): readonly { readonly peer: PeerId; readonly state: string }[] {
+  return [...(view.folders.get(name)?.keys() ?? [])]
+    .filter((peer) => view.members.get(peer)?.state === 'member')
+    .map((peer) => {
+      const { facts, verdict } = peers.find((each) => each.peer === peer) ?? {};
+      return { peer, state: facts && verdict === 'alive' ? stateOn(facts, name) : 'unreachable' };
+    });
+}
+
+/** Prefers the host that read it last, because another one may have to read every file again. */
+export function hostOfFolder(
+  view: View,
+  peers: readonly PeerStatus[],
+  name: string,
+  schedule?: BackupSchedule,
+): FolderHost {
+  const states = folderStates(view, peers, name);
+  const ready = states.filter(({ state }) => state === 'ready').map(({ peer }) => peer);
+  const liked = [folderBackups(view, name)[0]?.snapshot.peer, schedule && hostOfTarget(schedule.target)];
+  const peer = [...liked, ...ready].find((each) => each != null && ready.includes(each));
+  if (peer != null) return { peer };
+  const reasons = states.map((each) => `${stateText(each.state)} on "${view.members.get(each.peer)?.name}"`);
+  return { obstacle: `The folder "${name}" ${reasons.join(', and ') || 'has no host'}` };
+}
+
+export function lacksFolder(view: View, peers: readonly PeerStatus[], schedule: BackupSchedule): boolean {
+  return foldersOfSchedule(view, schedule).some((name) => 'obstacle' in hostOfFolder(view, peers, name));
+}
+
+/** Inode numbers and change times mean nothing on another host. */
+export function parentOfFolder(
+  view: View,
+  name: string,
+  schedule: string,
+  peer: PeerId,
+): FolderSnapshot | null {
+  const own = folderBackups(view, name)
+    .filter((each) => each.schedule.id === schedule && each.snapshot.peer === peer)
+    .map(({ snapshot }) => snapshot);
+  return own.find(({ isShrunk }) => isShrunk !== true) ?? own[0] ?? null;
+}
+
+/** What the folder had when it was last believed. Turning its backups off and on starts again from zero. */
+export function expectedBytes(view: View, name: string): number {
+  const choice = view.backedUpFolders?.get(name);
+  const last = folderBackups(view, name).find(
+    ({ snapshot }) => snapshot.choice === choice && snapshot.isShrunk !== true,
+  );
+  return last?.snapshot.bytes ?? 0;
+}
+
+export function hasShrunk(bytes: number, expected: number): boolean {
+  return bytes < expected * REMAINING_SHARE_MIN;
+}
+
+/**
+ * The runs that retention must keep: for each folder, the last that has it whole, and the last that has most of it.
+ * @param runs one schedule's runs, newest first
+ */
+export function lastRunsWithFolders(
+  view: Pick<View, 'backedUpFolders'>,
+  runs: readonly BackupRun[],
+): readonly BackupRun[] {
+  return [...(view.backedUpFolders?.keys() ?? [])].flatMap((name) => {
+    const last = (isFit: (snapshot: FolderSnapshot) => boolean): BackupRun | undefined =>
+      runs.find(({ file }) =>
+        file?.snapshots?.folders?.some((each) => each.name === name && each.isShrunk !== true && isFit(each)),
+      );
+    return [last(() => true) ?? [], last(({ unread = 0 }) => unread === 0) ?? []].flat();
+  });
+}
+
+/** The directories of backups inside a folder, relative to it. A host may reach the folder by any of its paths. */
+export function targetsInFolder(view: View, name: string): readonly string[] {
+  const targets = [
+    ...activeBackupSchedules(view).map(({ target }) => target),
+    ...[...view.histories.values()].flatMap(({ stores }) => stores.map(({ target }) => target)),
+  ].filter((target) => target.type === 'directory');
+  const roots = [...(view.folders.get(name)?.values() ?? [])].flatMap(({ path, realPath }) => [
+    path,
+    realPath,
+  ]);
+  const inside = targets.flatMap(({ path }) =>
+    roots.filter((root) => isWithin(root, path)).map((root) => path.slice(root.length)),
+  );
+  return [...new Set(inside)];
+}
+
+/** After a restore of the cluster. An empty folder may be a bare mount point, so only an admin starts to fill one. */
+export function folderRestoreNotes(view: View): readonly string[] {
+  return [...(view.backedUpFolders?.keys() ?? [])].map((name) => {
+    const [{ path } = { path: 'PATH' }] = view.folders.get(name)?.values() ?? [];
+    const backups = folderBackups(view, name);
+    const last = backups.find(({ snapshot }) => snapshot.isShrunk !== true) ?? backups[0];
+    const add = `The host folder "${name}" was not restored, and its apps wait for it. Mount its disk, then run \`kith folders:add ${name} ${path}\``;
+    return last === undefined
+      ? `${add}. This target has no backup of it`
+      : `${add}. If files are missing there, stop its apps first, and afterwards run \`kith backups:restore ${shortBackupId(last.run)} --folder ${name}\``;
+  });
+}

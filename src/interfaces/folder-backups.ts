@@ -1,0 +1,25 @@
+import type { RawEntry } from '../api/files/folder-page.ts';
+import type { AddedFiles } from '../data/backups/folder-batches.ts';
+import type { PeerId } from '../ids.ts';
+
+export type FolderRestore = {
+  readonly name: string;
+  /** The id of a snapshot of that folder. */
+  readonly snapshot: string;
+  /** The only file or folder to restore. */
+  readonly path: string | null;
+  /** Whether files at or below `path` are replaced. */
+  readonly overwrites: boolean;
+};
+
+export type RestoredFiles = AddedFiles & { readonly warnings: readonly string[] };
+
+/** Work in a host folder, on a host that has it. */
+export interface FolderBackups {
+  /** Rejects with the reason if that host's agent cannot read the folder. */
+  mustRead(peer: PeerId, name: string): Promise<void>;
+  /** Returns those of these raw paths that exist. */
+  lookUp(peer: PeerId, name: string, paths: readonly string[]): Promise<readonly RawEntry[]>;
+  /** It goes on if the caller stops waiting. */
+  restore(peer: PeerId, restore: FolderRestore): Promise<RestoredFiles>;
+}

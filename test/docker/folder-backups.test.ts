@@ -1,0 +1,148 @@
+// @module-tag docker
+import { execFileSync, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
+import type { BackupResource } from '../../src/api/data/backup.ts';
+import type { FolderResource, FolderRestoreResource } from '../../src/api/data/folder.ts';
+import { useCluster } from '../cluster/cluster.ts';
+import { writeFiles } from '../deploys/compose/folder.ts';
+
+const cluster = useCluster(2, { KITH_RUNTIME: 'docker' });
+const [ash, birch] = [cluster.peer('ash'), cluster.peer('birch')];
+const disk = join(cluster.dir, 'disk');
+const photos = join(disk, 'my [photos]');
+const outside = join(cluster.dir, 'outside');
+const env = { KITH_BACKUP_PASSPHRASE: 'a long enough passphrase' };
+const WAIT = { timeout: 90_000, interval: 200 };
+const at = (path: string) => join(photos, path);
+let schedule = '';
+
+const backups = async () =>
+  (await ash.call<BackupResource[]>('/kith/backups')).filter(({ type }) => type === 'cluster');
+const folder = async () => (await ash.call<FolderResource[]>('/kith/folders'))[0] as FolderResource;
+const lastId = async () => (await folder()).last_backup?.id ?? '';
+const restore = async (...flags: string[]) =>
+  ash.json<FolderRestoreResource>(['backups:restore', await lastId(), '--folder', 'photos', ...flags]);
+const tree = () =>
+  execFileSync(
+    'sh',
+    [
+      '-c',
+      "find . -mindepth 1 -printf '%p %y %U:%G %m %l %T@\\n' | sort; find . -type f -exec md5sum {} + | sort",
+    ],
+    {
+      cwd: photos,
+      encoding: 'latin1',
+    },
+  );
+
+async function backUp() {
+  await ash.tryKith(['backups:run', schedule]);
+  return (await backups())[0] as BackupResource;
+}
+
+afterAll(async () => {
+  cluster.killAll();
+  spawnSync('umount', ['-l', photos]);
+  for (const { dir } of cluster.peers) await removeFromEngine(dir);
+});
+
+test('a chosen folder joins the backups of the cluster, and is not changed by them', async () => {
+  writeFiles(photos, { '2026/may/cat.jpg': 'cat', '2026/may/a*[b].jpg': 'odd', '2025/dog.jpg': 'dog' });
+  fs.writeFileSync(at('film.mp4'), randomBytes(3 * 1024 ** 2));
+  fs.writeFileSync(Buffer.from(at('2025/caf\xe9.jpg'), 'latin1'), 'not UTF-8');
+  fs.mkdirSync(at('2026/empty'), 0o750);
+  fs.symlinkSync('../film.mp4', at('2026/link'));
+  if (process.getuid?.() === 0) execFileSync('chown', ['-hR', '1234:99', at('2026')]);
+  const before = [tree(), fs.statSync(at('film.mp4')).ctimeMs];
+  const { stderr } = await ash.tryKith(['folders:add', 'photos', photos, '--peer', 'birch', '--backup']);
+  expect(stderr).toContain('kith backups:schedule cluster');
+  await ash.kith(['backups:schedule', 'cluster', '--to', `ash:${cluster.dir}/usb`, '--keep', '1'], { env });
+  await expect.poll(backups, WAIT).toMatchObject([{ status: 'succeeded' }]);
+  schedule = (await backups())[0]?.schedule ?? '';
+  expect((await folder()).last_backup?.bytes).toBeGreaterThan(3 * 1024 ** 2);
+  expect([tree(), fs.statSync(at('film.mp4')).ctimeMs]).toEqual(before);
+});
+
+test('a restore adds what is missing, with its owners, modes and times', async () => {
+  const before = tree();
+  for (const name of fs.readdirSync(photos)) fs.rmSync(at(name), { recursive: true });
+  expect(await restore()).toMatchObject({ added: 6, replaced: 0, peer: { name: 'birch' } });
+  expect(tree()).toBe(before);
+  expect(await restore()).toMatchObject({ added: 0, replaced: 0 });
+});
+
+test('the search finds a deleted file, which can be downloaded and restored', async () => {
+  fs.rmSync(at('2026/may/a*[b].jpg'));
+  fs.writeFileSync(at('2026/may/cat.jpg'), 'edited');
+  const found = await ash.kith(['backups', '--find', '.jpg']);
+  expect(found).toContain('2026/may/a*[b].jpg (missing now)');
+  expect(found).toContain('2025/dog.jpg (current)');
+  expect(found).toContain(`--folder photos --path 2026/may/cat.jpg --overwrite`);
+  const file = join(cluster.dir, 'cat.jpg');
+  await birch.kith([
+    'backups:download',
+    await lastId(),
+    '--folder',
+    'photos',
+    '--path',
+    '2026/may/cat.jpg',
+    '-o',
+    file,
+  ]);
+  expect(fs.readFileSync(file, 'utf8')).toBe('cat');
+  expect(await restore('--path', '2026/may')).toMatchObject({ added: 1, replaced: 0 });
+  expect(fs.readFileSync(at('2026/may/cat.jpg'), 'utf8')).toBe('edited');
+});
+
+test('only a named path is overwritten', async () => {
+  fs.writeFileSync(at('2025/dog.jpg'), 'edited');
+  expect(
+    (await ash.tryKith(['backups:restore', await lastId(), '--folder', 'photos', '--overwrite'])).stderr,
+  ).toContain('--path');
+  expect(await restore('--path', '2026/may/cat.jpg', '--overwrite', '--confirm', 'photos')).toMatchObject({
+    replaced: 1,
+  });
+  expect(['2026/may/cat.jpg', '2025/dog.jpg'].map((path) => fs.readFileSync(at(path), 'utf8'))).toEqual([
+    'cat',
+    'edited',
+  ]);
+});
+
+test('a restore follows no link out of the folder', async () => {
+  fs.mkdirSync(outside);
+  fs.renameSync(at('2025'), at('moved'));
+  fs.symlinkSync(outside, at('2025'));
+  expect((await restore()).warnings.join()).toContain('Skipped "2025"');
+  expect(fs.readdirSync(outside)).toEqual([]);
+});
+
+test('a bare mount point neither becomes a backup nor displaces the last one', async () => {
+  const good = await lastId();
+  fs.renameSync(photos, `${photos}.away`);
+  expect((await backUp()).error).toMatch(/does not exist on "birch"/);
+  fs.mkdirSync(photos);
+  await expect.poll(folder, WAIT).toMatchObject({ hosts: [{ state: 'ready' }] });
+  expect((await backUp()).error).toContain('is empty now');
+  expect(await lastId()).toBe(good);
+  writeFiles(photos, { '.marker': 'written by an app' });
+  expect((await backUp()).error).toContain('has shrunk');
+  expect((await backups()).map(({ id }) => id)).toContain(good);
+});
+
+test('an admin can accept that the folder has shrunk', async () => {
+  await ash.kith(['folders:add', 'photos', '--no-backup']);
+  await ash.kith(['folders:add', 'photos', '--backup']);
+  expect(await backUp()).toMatchObject({ status: 'succeeded' });
+});
+
+test('a target inside the folder is left out of its backup', async () => {
+  await ash.kith(['backups:schedule', 'cluster', '--to', `birch:${at('backups')}`], { env });
+  await expect
+    .poll(async () => (await backups()).filter(({ location }) => location.startsWith('birch')), WAIT)
+    .toHaveLength(1);
+  expect((await folder()).last_backup?.bytes).toBe('written by an app'.length);
+});
