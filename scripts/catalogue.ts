@@ -85,7 +85,7 @@ async function tryEntry(
   assert(main !== undefined);
   await pushStandIns(registry, name, name);
   const answers = entry.asks.map(
-    (ask) => `--set=${ask.name}=${ask.kind === 'folder' ? folder : exampleFor(ask)}`,
+    (ask) => `--set=${ask.name}=${ask.kind === 'folder' && ask.default === null ? folder : exampleFor(ask)}`,
   );
   await runKith(agent, 'services:install', name, '--mirror', registry.host, '--allow', 'all', ...answers);
   const page = async (): Promise<string> =>

@@ -75,7 +75,7 @@ function EntryForm({ entry, overview }: EntryProps): VNode {
           ). {entry.requires.map((text) => `${text} `)}
         </p>
         <Warnings messages={warning === null ? [] : [warning]} />
-        {entry.asks.filter((ask) => ask.default === null).map(askField)}
+        {entry.asks.filter((ask) => ask.default === null || ask.kind === 'folder').map(askField)}
         {entry.asks
           .filter(({ kind }) => kind === 'switch')
           .map(({ name, question }) => (
@@ -90,7 +90,7 @@ function EntryForm({ entry, overview }: EntryProps): VNode {
           ))}
         <HostChoice overview={overview} needs={needs} />
         <More>
-          {entry.asks.filter((ask) => ask.default !== null && ask.kind !== 'switch').map(askField)}
+          {entry.asks.filter((ask) => ask.default !== null && !['switch', 'folder'].includes(ask.kind)).map(askField)}
           <Field
             label="Address"
             name="url"

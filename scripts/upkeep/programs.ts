@@ -63,7 +63,7 @@ async function mustStart(
   mirror: string | null,
 ): Promise<void> {
   const answers = readEntry(name).asks.map(
-    (ask) => `--set=${ask.name}=${ask.kind === 'folder' ? folder : exampleFor(ask)}`,
+    (ask) => `--set=${ask.name}=${ask.kind === 'folder' && ask.default === null ? folder : exampleFor(ask)}`,
   );
   const from = mirror === null ? [] : ['--mirror', mirror];
   const install = ['services:install', name, '--allow', 'all', ...from, ...answers];

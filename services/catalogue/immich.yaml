@@ -8,6 +8,9 @@ x-kith:
     - On x64, its machine learning needs a CPU of the level x86-64-v2, which most have had since 2012. In a virtual machine, choose the CPU type "host". Otherwise turn machine learning off.
   asks:
     machine_learning: { kind: switch, question: Machine learning for search and faces, default: 'true' }
+    photos: { kind: folder, question: Folder with photos that you already have, default: '' }
+    library: { kind: folder, question: Folder for uploads instead of a volume, default: '' }
+  placeholders: [photos]
   parts:
     ml: { memory: 2g, switch: machine_learning }
   caches: [models]
@@ -16,13 +19,17 @@ x-kith:
   secrets: [POSTGRES_PASSWORD]
   notes:
     - Open it now, because the first visitor creates the administrator.
-    - Photos go into the volume library. Its backups and its live copy need as much room again on another host.
+    - Uploads go into the volume library, unless you chose a folder. The volume's backups and its live copy need as much room again on another host.
+    - If you named a folder with photos, create an external library under Administration, add the path /photos to it, and scan it.
 
 services:
   app:
     x-kith:
       app: ${COMPOSE_PROJECT_NAME}
       http_port: 2283
+      folders:
+        /data: ${LIBRARY}
+        /photos: ${PHOTOS}
     image: ghcr.io/immich-app/immich-server:v3
     ports: [2283]
     environment:
@@ -35,6 +42,7 @@ services:
       IMMICH_MACHINE_LEARNING_ENABLED: ${MACHINE_LEARNING}
     volumes:
       - library:/data
+      - photos:/photos:ro
     depends_on:
       db: { condition: service_healthy }
       cache: { condition: service_started }
@@ -67,5 +75,6 @@ services:
 
 volumes:
   library:
+  photos:
   models:
   database:

@@ -2,6 +2,9 @@ x-kith:
   summary: Files, calendars and contacts
   source: https://github.com/nextcloud/docker
   memory: 1g
+  asks:
+    library: { kind: folder, question: Empty folder for the users' files instead of a volume, default: '' }
+  placeholders: [files]
   secrets: [NEXTCLOUD_ADMIN_PASSWORD, POSTGRES_PASSWORD]
   password: NEXTCLOUD_ADMIN_PASSWORD
   steps:
@@ -16,6 +19,8 @@ services:
   app:
     x-kith:
       app: ${COMPOSE_PROJECT_NAME}
+      folders:
+        /var/www/html/data: ${LIBRARY}
     image: nextcloud:34-apache
     ports: [80]
     mem_reservation: 640m
@@ -38,9 +43,13 @@ services:
       FORWARDED_FOR_HEADERS: HTTP_X_REAL_IP
     volumes:
       - html:/var/www/html
+      - files:/var/www/html/data
     depends_on:
       db: { condition: service_healthy }
   cron:
+    x-kith:
+      folders:
+        /var/www/html/data: ${LIBRARY}
     image: nextcloud:34-apache
     entrypoint: /cron.sh
     environment:
@@ -50,6 +59,7 @@ services:
       OVERWRITECLIURL: ${URL}
     volumes:
       - html:/var/www/html
+      - files:/var/www/html/data
     depends_on: [app]
   db:
     image: postgres:17
@@ -66,4 +76,5 @@ services:
 
 volumes:
   html:
+  files:
   database:

@@ -5,6 +5,7 @@ x-kith:
   private: true
   asks:
     inbox: { kind: folder, question: Folder for new scans (Paperless moves them out of it) }
+    library: { kind: folder, question: Folder for the archive instead of a volume, default: '' }
     uid: { kind: number, question: User id for the files, default: 1000 }
     gid: { kind: number, question: Group id for the files, default: 1000 }
   secrets: [PAPERLESS_ADMIN_PASSWORD, PAPERLESS_SECRET_KEY, POSTGRES_PASSWORD]
@@ -21,6 +22,7 @@ services:
       http_port: 8000
       folders:
         /usr/src/paperless/consume: ${INBOX}
+        /usr/src/paperless/media: ${LIBRARY}
     image: ghcr.io/paperless-ngx/paperless-ngx:latest
     ports: [8000]
     environment:

@@ -45,6 +45,21 @@ test('keeps a private entry at home, and mounts the folder of the answer', () =>
   ]);
 });
 
+test.each([
+  ['immich', { photos: '/mnt/old' }, ['/photos'], ['library', 'database']],
+  ['immich', { library: '/mnt/new' }, ['/data'], ['database']],
+  ['immich', {}, [], ['library', 'database']],
+  ['nextcloud', { library: 'files' }, ['/var/www/html/data', '/var/www/html/data'], ['database', 'html']],
+  ['nextcloud', {}, [], ['database', 'html']],
+])('%s with %j has only those folders, and keeps its other volumes', async (name, chosen, folders, volumes) => {
+  const entry = readEntry(name);
+  const answers = await answerQuestions(entry.asks, chosen, {}, null);
+  const { services, stores } = planEntry(entry, { ...AS_INSTALLED, answers });
+  const mounted = services.flatMap(({ privileges }) => privileges.filter((each) => each.kind === 'folder'));
+  expect(mounted.map(({ path }) => path)).toEqual(folders);
+  expect(stores.map((each) => each.name).sort()).toEqual(volumes.toSorted());
+});
+
 test.each([true, false])(
   'an optional privilege leaves no open question if its consent is %s',
   (isAllowed) => {

@@ -37,6 +37,8 @@ export type CatalogueEntry = EntryNeeds & {
   readonly caches: readonly string[];
   /** By service, the folders that a new installation keeps out of all volumes. */
   readonly cache_folders: Readonly<Record<string, readonly string[]>>;
+  /** Volumes that only mark the place of an optional host folder. Without that folder, nothing is mounted there. */
+  readonly placeholders: readonly string[];
   /** By the last part of an image's name, the tags that its data must pass through in order. */
   readonly steps: Readonly<Record<string, readonly string[]>>;
   /** Cannot be installed without the rule `allow`. Other entries get it only in new installations. */
@@ -98,6 +100,7 @@ export function readEntry(name: string, project = name): CatalogueEntry {
     asks: readQuestions(about.get('asks')),
     caches: about.get('caches').texts(),
     cache_folders: mapOf(about.get('cache_folders'), (list) => list.texts()),
+    placeholders: about.get('placeholders').texts(),
     steps: mapOf(about.get('steps'), (list) => list.texts()),
     private: about.get('private').flag() === true,
     https: about.get('https').flag() === true,
@@ -175,18 +178,19 @@ export function planEntry(entry: CatalogueEntry, settings: EntrySettings = {}): 
     )
     .map((service) => (isPrivate ? keptAtHome(service) : service));
   const wishes = plan.wishes.filter((wish) => !optional.includes(wish.kind) || plan.granted.includes(wish));
-  return withoutNewCaches(entry, { ...plan, services, wishes }, volumes);
+  return withoutUnwantedVolumes(entry, { ...plan, services, wishes }, volumes);
 }
 
 /** A cache folder that the file gives a volume keeps it only in an installation that already has that volume. */
-function withoutNewCaches(
-  { caches, cache_folders }: CatalogueEntry,
+function withoutUnwantedVolumes(
+  { caches, cache_folders, placeholders }: CatalogueEntry,
   plan: Plan,
   existing: readonly string[],
 ): Plan {
   const dropped = plan.stores
     .filter(({ name }) => caches.includes(name) && !existing.includes(name))
-    .filter(({ uses }) => uses.every(({ service, path }) => cache_folders[service]?.includes(path) === true));
+    .filter(({ uses }) => uses.every(({ service, path }) => cache_folders[service]?.includes(path) === true))
+    .concat(plan.stores.filter(({ name }) => placeholders.includes(name)));
   const isKept = ({ key }: { readonly key: string }): boolean => dropped.every((store) => store.key !== key);
   return {
     ...plan,

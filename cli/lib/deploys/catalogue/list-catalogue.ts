@@ -4,7 +4,7 @@ import { Field } from '../compose/file/field.ts';
 import { parseLayers } from '../compose/file/layers.ts';
 import { readLocalText } from '../compose/file/read-local.ts';
 import { entryNames, fileOf, readEntry } from './entries.ts';
-import { exampleFor } from './questions.ts';
+import { shownExample } from './questions.ts';
 
 export function listCatalogue(): readonly CatalogueEntryResource[] {
   return entryNames().map((name) => {
@@ -21,7 +21,7 @@ export function listCatalogue(): readonly CatalogueEntryResource[] {
       requires,
       switches: Object.fromEntries(Object.values(parts).map((part) => [part.switch, part.memory_mib])),
       ...versionOf(name),
-      asks: asks.map((ask) => ({ ...ask, example: exampleFor(ask) })),
+      asks: asks.map((ask) => ({ ...ask, example: shownExample(ask) })),
     };
   });
 }

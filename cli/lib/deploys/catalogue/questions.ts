@@ -7,7 +7,7 @@ export type Question = {
   readonly name: string;
   readonly kind: keyof typeof KINDS;
   readonly question: string;
-  /** A question with a default is never asked. */
+  /** A question with a default is never asked. A folder whose default is empty is optional. */
   readonly default: string | null;
 };
 
@@ -49,8 +49,13 @@ export function exampleFor(question: Question): string {
   return question.default ?? KINDS[question.kind].example;
 }
 
+/** What to show a user, who learns nothing from an empty default. */
+export function shownExample(question: Question): string {
+  return exampleFor(question) || KINDS[question.kind].example;
+}
+
 export function describeQuestion(question: Question): string {
-  return `${question.question}: --set ${question.name}=${exampleFor(question)}`;
+  return `${question.question}: --set ${question.name}=${shownExample(question)}`;
 }
 
 /**
@@ -74,7 +79,7 @@ export async function answerQuestions(
       each.default ??
       (terminal && (await ask(terminal, `${each.question} (${expected}): `)).trim());
     if (answer === null) continue;
-    if (!pattern.test(answer))
+    if (answer !== each.default && !pattern.test(answer))
       throw new UsageError(`Invalid ${each.name} "${answer}": expected ${expected}`, describeQuestion(each));
     answers[each.name] = answer;
   }

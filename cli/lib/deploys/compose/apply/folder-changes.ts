@@ -104,7 +104,7 @@ async function planFolder(survey: Survey, path: string, home: string): Promise<r
   for (let count = 2; taken.has(name); count += 1) name = `${shortName(path)}-${count}`;
   const peers = hostsLike(checks, own).map(({ peer }) => peer.name);
   survey.known.push({ name, paths: [path], hosts: peers, apps: [] });
-  const text = `add ${path} on ${peers.join(', ')} as the host folder ${name}, without backups`;
+  const text = `add ${path} on ${peers.join(', ')} as the host folder ${name}, which has no backups until you run \`kith folders:add ${name} --backup\``;
   return [{ text, apply: () => addFolder(survey.context, { name, path, peers }) }];
 }
 
