@@ -70,6 +70,7 @@ const RAW_RENAMES = {
     'agent/data/live-copy-engine/{holder,files/source-files,verification/former-index}.ts',
   ],
   'moves many entries, which share one sync': [
+    'agent/data/backups/host-folders/add-files.ts',
     'agent/data/live-copy-engine/{files/apply-batch,verification/keep-unclear}.ts',
     'agent/{dynos/runtimes/docker/images/image-volumes,data/volumes/swap-entries}.ts',
   ],

@@ -90,7 +90,9 @@ function EntryForm({ entry, overview }: EntryProps): VNode {
           ))}
         <HostChoice overview={overview} needs={needs} />
         <More>
-          {entry.asks.filter((ask) => ask.default !== null && !['switch', 'folder'].includes(ask.kind)).map(askField)}
+          {entry.asks
+            .filter((ask) => ask.default !== null && !['switch', 'folder'].includes(ask.kind))
+            .map(askField)}
           <Field
             label="Address"
             name="url"

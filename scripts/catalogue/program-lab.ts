@@ -82,7 +82,8 @@ export class ProgramLab implements AsyncDisposable {
     for (const { source } of planEntry(entry, AS_INSTALLED).services)
       if (source.tag === 'image') await this.#registry.push(source.image);
     const answers = entry.asks.map(
-      (ask) => `--set=${ask.name}=${ask.kind === 'folder' && ask.default === null ? join(dir, 'media') : exampleFor(ask)}`,
+      (ask) =>
+        `--set=${ask.name}=${ask.kind === 'folder' && ask.default === null ? join(dir, 'media') : exampleFor(ask)}`,
     );
     const peer = entry.asks.some(({ kind }) => kind === 'serial') ? ['--peer', first.name] : [];
     const words = ['catalogue:install', name, '--mirror', MIRROR, '--allow', 'all', ...answers, ...peer];

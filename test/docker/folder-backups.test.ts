@@ -1,5 +1,5 @@
 // @module-tag docker
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -46,7 +46,6 @@ async function backUp() {
 
 afterAll(async () => {
   cluster.killAll();
-  spawnSync('umount', ['-l', photos]);
   for (const { dir } of cluster.peers) await removeFromEngine(dir);
 });
 
@@ -60,6 +59,7 @@ test('a chosen folder joins the backups of the cluster, and is not changed by th
   const before = [tree(), fs.statSync(at('film.mp4')).ctimeMs];
   const { stderr } = await ash.tryKith(['folders:add', 'photos', photos, '--peer', 'birch', '--backup']);
   expect(stderr).toContain('kith backups:schedule cluster');
+  fs.mkdirSync(join(cluster.dir, 'usb'));
   await ash.kith(['backups:schedule', 'cluster', '--to', `ash:${cluster.dir}/usb`, '--keep', '1'], { env });
   await expect.poll(backups, WAIT).toMatchObject([{ status: 'succeeded' }]);
   schedule = (await backups())[0]?.schedule ?? '';
@@ -140,6 +140,7 @@ test('an admin can accept that the folder has shrunk', async () => {
 });
 
 test('a target inside the folder is left out of its backup', async () => {
+  fs.mkdirSync(at('backups'));
   await ash.kith(['backups:schedule', 'cluster', '--to', `birch:${at('backups')}`], { env });
   await expect
     .poll(async () => (await backups()).filter(({ location }) => location.startsWith('birch')), WAIT)

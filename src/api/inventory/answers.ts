@@ -3,9 +3,9 @@ import type { BackupTarget, Medium } from '../../ledger/backups/backup-types.ts'
 import { isSaved } from '../../ledger/backups/copies.ts';
 import { backupTargetText } from '../../ledger/backups/describe-backup.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
-import { folderStates } from '../../data/backups/folder-rules.ts';
 import { areNear, placesOf } from '../../hosts/nearness/places.ts';
 import { formatDuration } from '../../lib/text/duration.ts';
+import { folderResource } from '../data/folder.ts';
 import { peerRef } from '../peer-names.ts';
 import { wouldFailOver, type Scene } from '../survival/app-losses.ts';
 import { COPY_NOUNS } from '../survival/describe-loss.ts';
@@ -61,15 +61,13 @@ export function afterDeadHost(survey: Survey, holding: Holding): SurvivalAnswer 
 
 /** Kith does not compare the files on a folder's hosts, but an admin has vouched for them. */
 export function folderAfterDeadHost(survey: Survey, holding: Holding): SurvivalAnswer {
-  const hosts = folderStates(survey.view, survey.peers, holding.name);
-  const ready = hosts
-    .filter(({ state }) => state === 'ready')
-    .map(({ peer }) => peerRef(survey.view, peer).name);
+  const { hosts } = folderResource(survey.view, survey.peers, holding.name);
+  const ready = hosts.filter(({ state }) => state === 'ready').map(({ peer }) => peer.name);
   if (ready.length > 1) return { verdict: 'yes', text: `you have added it on ${ready.join(' and ')}` };
   return best(survey, holding, 'no backup outside its host', (copy) => {
     const medium = mediumOfCopy(copy);
     if (medium !== undefined) return BY_MEDIUM[medium];
-    return hosts.some(({ peer }) => peer === copy.peer)
+    return hosts.some(({ peer }) => peer.id === copy.peer)
       ? ['unknown', 'which helps only if that is another disk']
       : ['partly', 'which you would have to restore', true];
   });

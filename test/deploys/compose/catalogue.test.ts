@@ -51,14 +51,17 @@ test.each([
   ['immich', {}, [], ['library', 'database']],
   ['nextcloud', { library: 'files' }, ['/var/www/html/data', '/var/www/html/data'], ['database', 'html']],
   ['nextcloud', {}, [], ['database', 'html']],
-])('%s with %j has only those folders, and keeps its other volumes', async (name, chosen, folders, volumes) => {
-  const entry = readEntry(name);
-  const answers = await answerQuestions(entry.asks, chosen, {}, null);
-  const { services, stores } = planEntry(entry, { ...AS_INSTALLED, answers });
-  const mounted = services.flatMap(({ privileges }) => privileges.filter((each) => each.kind === 'folder'));
-  expect(mounted.map(({ path }) => path)).toEqual(folders);
-  expect(stores.map((each) => each.name).sort()).toEqual(volumes.toSorted());
-});
+])(
+  '%s with %j has only those folders, and keeps its other volumes',
+  async (name, chosen, folders, volumes) => {
+    const entry = readEntry(name);
+    const answers = await answerQuestions(entry.asks, chosen, {}, null);
+    const { services, stores } = planEntry(entry, { ...AS_INSTALLED, answers });
+    const mounted = services.flatMap(({ privileges }) => privileges.filter((each) => each.kind === 'folder'));
+    expect(mounted.map(({ path }) => path)).toEqual(folders);
+    expect(stores.map((each) => each.name).sort()).toEqual(volumes.toSorted());
+  },
+);
 
 test.each([true, false])(
   'an optional privilege leaves no open question if its consent is %s',

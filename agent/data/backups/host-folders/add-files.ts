@@ -20,12 +20,20 @@ import {
   rmdir,
   symlink,
   unlink,
+  writeFile,
 } from 'node:fs/promises';
+import { PassThrough } from 'node:stream';
 import { childPath, shownOf } from '../../../../src/api/files/raw-path.ts';
-import { type AddedFiles, DRAFT_PREFIX, NOTHING_ADDED } from '../../../../src/data/backups/folder-batches.ts';
+import {
+  type AddedFiles,
+  addedTogether,
+  DRAFT_PREFIX,
+  NOTHING_ADDED,
+} from '../../../../src/data/backups/folder-batches.ts';
 import { isWithin } from '../../../../src/lib/limits/mount-paths.ts';
 import { unlessMissing } from '../../../lib/files/disk.ts';
 import { hasCode } from '../../../lib/files/system-calls.ts';
+import { whenDrained } from '../../../lib/waiting/when-drained.ts';
 import { O_PATH, pathIn, pathOf, setMtime } from '../../lib/volume-files/handles.ts';
 import { readXattrs, writeXattrs } from '../../lib/volume-files/xattrs.ts';
 
@@ -35,9 +43,14 @@ export type AddOrder = {
   readonly root: string;
   /** The raw path at or below which files are replaced. */
   readonly overwrite: string | null;
+  /** The key with which `feedFile` brings the content of the only staged file. */
+  readonly feed?: string;
 };
 
-type Work = { -readonly [Key in keyof AddedFiles]: AddedFiles[Key] } & Pick<AddOrder, 'overwrite'>;
+type Work = { -readonly [Key in keyof AddedFiles]: AddedFiles[Key] } & {
+  readonly overwrite: string | null;
+  readonly content: PassThrough | null;
+};
 /** One name in a staged folder and in its counterpart. */
 type Entry = {
   readonly from: FileHandle;
@@ -52,12 +65,30 @@ const FOLDER = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW
 /** From exFAT, SMB and NFS with `root_squash`. */
 const REFUSALS = ['EPERM', 'EACCES', 'ENOTSUP', 'ENOSYS', 'EINVAL'];
 
-export async function addFiles({ staged, root, overwrite }: AddOrder): Promise<AddedFiles> {
-  const work: Work = { ...NOTHING_ADDED, overwrite };
-  await using from = await open(staged, FOLDER);
-  await using into = await open(root, FOLDER);
-  await fill(work, from, into, '');
-  return work;
+const feeds = new Map<string, PassThrough>();
+
+export async function addFiles({ staged, root, overwrite, feed }: AddOrder): Promise<AddedFiles> {
+  const content = feed === undefined ? null : new PassThrough().on('error', () => undefined);
+  const work: Work = { ...NOTHING_ADDED, overwrite, content };
+  if (feed !== undefined && content !== null) feeds.set(feed, content);
+  try {
+    await using from = await open(staged, FOLDER);
+    await using into = await open(root, FOLDER);
+    await fill(work, from, into, '');
+    return addedTogether(NOTHING_ADDED, work);
+  } finally {
+    content?.destroy();
+    feeds.delete(feed ?? '');
+  }
+}
+
+/** Resolves once the file can take more. It drops what comes after `addFiles` has ended. */
+export async function feedFile(key: string, piece: Uint8Array | 'end' | 'abort'): Promise<void> {
+  const content = feeds.get(key);
+  if (content === undefined || content.destroyed) return;
+  if (piece === 'end') content.end();
+  else if (piece === 'abort') content.destroy(new Error('The transfer of the file was interrupted'));
+  else if (!content.write(piece)) await new Promise<void>((resolve) => whenDrained(content, resolve));
 }
 
 async function fill(work: Work, from: FileHandle, into: FileHandle, parent: string): Promise<void> {
@@ -113,24 +144,28 @@ async function addFile(work: Work, entry: Entry): Promise<void> {
   const saved = await lstat(source, { bigint: true });
   const draft = draftOf(entry);
   await unlessMissing(unlink(draft));
+  let bytes = 0;
   try {
-    await (saved.isFile() ? draftFile : draftLink)(work, source, draft, saved);
+    if (saved.isFile()) bytes = await draftFile(work, source, draft, saved);
+    else await draftLink(work, source, draft, saved);
     if (replaces) await rename(draft, place);
     else if (!(await takeFreeName(draft, place))) return;
   } finally {
     await unlessMissing(unlink(draft));
   }
   work[replaces ? 'replaced' : 'added'] += 1;
-  work.bytes += Number(saved.size);
+  work.bytes += bytes;
 }
 
-async function draftFile(work: Work, source: Buffer, draft: Buffer, saved: BigIntStats): Promise<void> {
+/** Returns its size. */
+async function draftFile(work: Work, source: Buffer, draft: Buffer, saved: BigIntStats): Promise<number> {
   await using model = await open(source);
   await using file = await open(draft, 'wx', 0o600);
-  await copyFile(source, pathOf(file.fd));
+  await (work.content === null ? copyFile(source, pathOf(file.fd)) : writeFile(file, work.content));
   await imitate(work, file, model, saved, 0);
   await setTime(file, saved);
   await file.sync();
+  return (await file.stat()).size;
 }
 
 async function draftLink(work: Work, source: Buffer, draft: Buffer, saved: BigIntStats): Promise<void> {

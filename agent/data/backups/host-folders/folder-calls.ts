@@ -9,9 +9,10 @@ import { createInterface } from 'node:readline';
 import type { RawEntry } from '../../../../src/api/files/folder-page.ts';
 import { rawOf } from '../../../../src/api/files/raw-path.ts';
 import { type Batch, BatchPlanner, type SavedEntry } from '../../../../src/data/backups/folder-batches.ts';
+import { unlessMissing } from '../../../lib/files/disk.ts';
 import { hasCode } from '../../../lib/files/system-calls.ts';
 import { O_PATH, pathIn, pathOf } from '../../lib/volume-files/handles.ts';
-import { addFiles } from './add-files.ts';
+import { addFiles, feedFile } from './add-files.ts';
 
 export type PlanOrder = {
   readonly root: string;
@@ -32,6 +33,7 @@ type Level = {
 
 export const HOST_FOLDER_CALLS = {
   addFiles,
+  feedFile,
   planRestore,
 
   /** A new file system has `lost+found`. */
@@ -55,8 +57,9 @@ export const HOST_FOLDER_CALLS = {
 
   /** Those of these raw paths that exist. */
   async lookUp(root: string, paths: readonly string[]): Promise<readonly RawEntry[]> {
-    // Imported late, because most helpers never need the file browser's modules.
-    return await (await import('../browsing/find-entries.ts')).lookUp(root, paths);
+    const found: RawEntry[] = [];
+    for (const path of paths) found.push(...(await describe(root, path)));
+    return found;
   },
 };
 
@@ -89,6 +92,25 @@ async function planRestore({
   } finally {
     for (const { handle } of levels) await handle?.close();
   }
+}
+
+/** Empty if the path does not exist. The time is in whole ms, as from a backup. */
+async function describe(root: string, path: string): Promise<readonly RawEntry[]> {
+  const names = path.split('/');
+  await using opened = new AsyncDisposableStack();
+  let folder: FileHandle | null = opened.use(await open(root, O_PATH | constants.O_DIRECTORY));
+  for (const name of names.slice(0, -1)) folder &&= opened.use(await enter(folder, name));
+  const stats =
+    folder && (await unlessMissing(lstat(pathIn(folder.fd, names.at(-1) ?? ''), { bigint: true })));
+  if (stats === null) return [];
+  const type = stats.isDirectory()
+    ? 'folder'
+    : stats.isFile()
+      ? 'file'
+      : stats.isSymbolicLink()
+        ? 'link'
+        : 'other';
+  return [{ name: path, type, bytes: Number(stats.size), modifiedAt: Number(stats.mtimeMs) }];
 }
 
 async function levelOf(path: string, handle: FileHandle | null): Promise<Level> {

@@ -36,17 +36,22 @@ export async function reachFolder(parts: BackupParts, name: string): Promise<Rea
   return { name, found, root, calls, isEmpty: !hasEntries };
 }
 
+export async function mustBeMounted(parts: BackupParts, { name, found }: ReachedFolder): Promise<void> {
+  if ((await mustBeReady(parts, name)).mark === found.mark) return;
+  throw new PlatformError(
+    'unavailable',
+    `The folder "${name}" was replaced or mounted again on "${parts.name}"`,
+  );
+}
+
 /** Ends the work when the folder goes away or hangs, and fails it unless the same mount is there at its end. */
 export async function whileMounted<T>(
   parts: BackupParts,
-  { name, found }: ReachedFolder,
+  folder: ReachedFolder,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const lost = new AbortController();
-  const check = async (): Promise<void> => {
-    if ((await mustBeReady(parts, name)).mark !== found.mark)
-      throw new PlatformError('unavailable', `The folder "${name}" was mounted anew on "${parts.name}"`);
-  };
+  const check = (): Promise<void> => mustBeMounted(parts, folder);
   // A look that fails by itself says nothing about the folder.
   const onFailure = (error: unknown): void =>
     error instanceof PlatformError ? lost.abort(error) : undefined;

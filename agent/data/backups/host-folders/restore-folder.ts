@@ -24,7 +24,14 @@ import { notInBackup } from '../../lib/volume-tar.ts';
 import type { BackupParts } from '../parts.ts';
 import { locateSnapshot, withRestic } from '../restic/restic.ts';
 import { restoreSnapshot } from '../restic/restore-snapshot.ts';
-import { folderFailure, type ReachedFolder, reachFolder, whileMounted } from './reach-folder.ts';
+import { addLargeFile } from './large-file.ts';
+import {
+  folderFailure,
+  mustBeMounted,
+  type ReachedFolder,
+  reachFolder,
+  whileMounted,
+} from './reach-folder.ts';
 
 /** Each batch starts restic, which loads the repository's index. A slow share still takes one within the helper's hour. */
 const BATCH_BYTES_MAX = 8 * 1024 ** 3;
@@ -46,28 +53,32 @@ async function restore(
   parts: BackupParts,
   backup: FolderBackup,
   folder: ReachedFolder,
-  { name, path, overwrites }: FolderRestore,
+  { path, overwrites }: FolderRestore,
 ): Promise<RestoredFiles> {
-  const { root, calls, found } = folder;
+  const { root, calls } = folder;
   await using notes = await parts.volumes.restores.scratch();
   const listing = join(notes.path, 'listing');
   await writeListing(parts, backup, path, listing);
   const roomBytes = (await freeBytesOf(notes.path)) - RESERVE_BYTES;
-  const batchBytesMax = Math.min(BATCH_BYTES_MAX, roomBytes / 2);
+  const batchBytesMax = Math.min(BATCH_BYTES_MAX, Math.max(RESERVE_BYTES / 8, roomBytes / 2));
   const batches = await calls.planRestore({ root, listing, path, overwrites, batchBytesMax });
   if (!overwrites) await mustFit(parts, folder, batches);
   const overwrite = overwrites && path !== null ? rawOf(path) : null;
-  const tooLarge = batches.filter(({ bytes }) => bytes > roomBytes);
   let done = NOTHING_ADDED;
-  for (const { paths } of batches.filter((each) => !tooLarge.includes(each))) {
+  for (const { paths, bytes } of batches) {
     await using staged = await parts.volumes.restores.scratch();
-    await restoreSnapshot(parts, backup, { into: staged.path, path: null, only: paths });
+    const order = { staged: staged.path, root, overwrite };
+    // Only a pattern can name a file whose name is not UTF-8.
+    const large = bytes > batchBytesMax ? paths.find((each) => !each.includes('\uFFFD')) : undefined;
+    if (large === undefined)
+      await restoreSnapshot(parts, backup, { into: staged.path, path: null, only: paths });
     // The files would otherwise go into a bare mount point.
-    if ((await reachFolder(parts, name)).found.mark !== found.mark)
-      throw new PlatformError('unavailable', `The folder "${name}" was mounted anew on "${parts.name}"`);
-    done = addedTogether(done, await calls.addFiles({ staged: staged.path, root, overwrite }));
+    await mustBeMounted(parts, folder);
+    const adding =
+      large === undefined ? calls.addFiles(order) : addLargeFile(parts, backup, large, calls, order);
+    done = addedTogether(done, await adding);
   }
-  return { ...done, warnings: [...warningsOf(parts, done, tooLarge)] };
+  return { ...done, warnings: [...warningsOf(parts, done)] };
 }
 
 /** A million entries would not fit into memory, and the folder's helper reads them. */
@@ -125,16 +136,10 @@ async function mustFit(
   );
 }
 
-function* warningsOf(
-  { name: host }: BackupParts,
-  done: AddedFiles,
-  tooLarge: readonly Batch[],
-): Generator<string> {
+function* warningsOf({ name: host }: BackupParts, done: AddedFiles): Generator<string> {
   const more = (count: number): string => (count > 1 ? ` and ${count - 1} more` : '');
   if (done.firstBlocked !== null)
     yield `Skipped "${visibleText(done.firstBlocked)}"${more(done.blocked)}, where a file or link stands in place of a folder, or the reverse. Move it away, and restore again`;
-  if (tooLarge[0] !== undefined)
-    yield `Skipped "${visibleText(tooLarge[0].paths[0] ?? '')}"${more(tooLarge.length)}, because each file must fit on the data disk of "${host}" for a moment. Free ${largeSize(Math.max(...tooLarge.map(({ bytes }) => bytes)) + RESERVE_BYTES)} there, and restore again`;
   if (done.unowned > 0 || (done.added + done.replaced > 0 && !mayChangeOwners()))
     yield `The agent on "${host}" may not set owners there, so check who owns the restored files`;
 }

@@ -35,8 +35,12 @@ const nodeShape = z.object({
   type: z.string(),
   size: z.number().default(0),
   mtime: z.string().default(''),
+  uid: z.number().default(0),
+  gid: z.number().default(0),
+  mode: z.number().default(0),
 });
 
+export type SnapshotNode = z.infer<typeof nodeShape>;
 export type StoredSnapshot = Pick<StoredBackup, 'file'> & { readonly schedule: Pick<Repository, 'target'> };
 type SnapshotPlace = { readonly repository: Repository; readonly id: string; readonly folder: string };
 
@@ -105,7 +109,7 @@ export class Restic {
   }
 
   /** Reports the entries of a snapshot. Each folder comes just before its contents. */
-  list(args: readonly string[], onNode: (node: z.infer<typeof nodeShape>) => void): Promise<void> {
+  list(args: readonly string[], onNode: (node: SnapshotNode) => void): Promise<void> {
     return this.run(['ls', '--json', ...args], {
       onLine(line) {
         // If restic is killed in the middle of a line, `run` reports why.
