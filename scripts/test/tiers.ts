@@ -116,7 +116,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'cluster/{addons,addons-builtin,backups,copies,failover,live-copies,managed-servers,mixed-services,restic,rollback}',
     'cluster/{five-years,server-setup,stolen-databases,test-restores,volumes}',
     'docker/{dashboard-recovery,dead-agent,folders,freezer,managed-servers,visible-mounts,volume-links}',
-    'docker/{everyday,restore}',
+    'docker/{everyday,folder-backups,restore}',
     'heroku-cli/addons',
     'data/live-copy-engine/{crashes,file-systems,verification}',
     'data/live-copies/feeds',

@@ -366,6 +366,8 @@ admin          global          DELETE /kith/addresses/:address
 user           read            GET    /kith/folders
 admin          global          POST   /kith/folder-checks
 admin          global          POST   /kith/folders
+admin          global          PATCH  /kith/folders/:folder
+admin          global          POST   /kith/folders/:folder/restore
 admin          global          DELETE /kith/folders/:folder
 admin          global          DELETE /kith/folders/:folder/peers/:peer
 viewer         read            GET    /kith/sites

@@ -30,7 +30,7 @@ import { mayBeMigrating } from '../../../src/peer/dynos/long-starts.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import { endsWithApp } from '../../../src/data/backups/review-backups.ts';
 import { folderMedium } from './folder-medium.ts';
-import { lacksFolder } from '../../../src/data/backups/folder-rules.ts';
+import { foldersOfSchedule, lacksFolder } from '../../../src/data/backups/folder-rules.ts';
 import { AgentFolderBackups } from './host-folders/folder-backups.ts';
 
 /** After a power cut, other hosts and mounts get this long to come up before their absence counts as a failure. */
@@ -197,7 +197,17 @@ export class BackupRunner {
       hasTarget ? target : { type: 'peer', peer: parts.localPeer.self },
       job.signal,
     );
-    return makeBackup(parts, schedule, hasTarget ? storageOf(parts, target, job.signal) : null, job);
+    const made = await makeBackup(
+      parts,
+      schedule,
+      hasTarget ? storageOf(parts, target, job.signal) : null,
+      job,
+    );
+    if (foldersOfSchedule(parts.localPeer.view(), schedule).length === 0) return made;
+    return {
+      ...made,
+      faults: [...made.faults, `The host folders are left out, because "${parts.name}" cannot run restic`],
+    };
   }
 
   async #attempt(order: Order, hasTarget: boolean, isLastTry: boolean): Promise<MadeBackup> {

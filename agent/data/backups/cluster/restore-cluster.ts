@@ -12,6 +12,7 @@ import { liveApps } from '../../../../src/api/app.ts';
 import { newestOfEachCluster, parseArchiveName } from '../../../../src/data/backups/backup-names.ts';
 import { foundClusterBackup } from '../../../../src/data/backups/found-cluster.ts';
 import type { TargetContents } from '../../../../src/data/backups/inherit-target.ts';
+import { folderRestoreNotes } from '../../../../src/data/backups/folder-rules.ts';
 import { allVolumes } from '../../../../src/data/backups/obstacles.ts';
 import { type RestoredLedger, restoredLedger } from '../../../../src/data/backups/restored-ledger.ts';
 import { explain, PlatformError } from '../../../../src/errors.ts';
@@ -290,6 +291,7 @@ function notesOn({ blobs, localPeer }: BackupParts, { before, view }: RestoredLe
     `Restored apps: ${listSome(apps.map(({ name }) => name)) || 'none'}`,
     ...unusable.map(({ name }) => `The backup lacks the slug of "${name}". Deploy the app again`),
     ...lost.map(({ app, volume }) => `The backup lacks the volume "${volume.name}" of "${app.name}"`),
+    ...folderRestoreNotes(view),
     ...apps.flatMap(({ name, pins }) =>
       [...pins]
         .filter(([, { peer }]) => view.members.get(peer)?.state !== 'member')
