@@ -39,6 +39,7 @@ export default defineCommand({
     );
     if (screen.isJson) screen.json(backup);
     else if (backup.error !== null) screen.line(backup.error);
+    if (backup.note !== undefined) screen.warn(backup.note);
     return backup.error === null ? 0 : 1;
   },
 });

@@ -68,6 +68,7 @@ export default defineCommand({
         ],
       );
       for (const { id, error } of listed) if (error !== null) screen.line(`${id}: ${error}`);
+      for (const { id, note } of backups) if (note !== undefined) screen.line(`${id}: ${note}`);
       for (const proof of schedules.flatMap(({ proofs = [] }) => proofs))
         screen.line(proofLine(proof, formatMoment(proof.tested_at, world.now())));
     }

@@ -40,7 +40,9 @@ export function Backups({ app, overview: { apps } }: Partial<AppProps> & Pick<Ta
   const rows = useSteady(
     [
       ...(others.data?.copies ?? []),
-      ...(copies.data ?? []).filter(({ kind }) => SAVED.includes(kind)),
+      ...(copies.data ?? [])
+        .filter(({ kind }) => SAVED.includes(kind))
+        .map((copy) => ({ ...copy, note: runs.data?.find(({ id }) => id === copy.id)?.note })),
       ...(runs.data ?? []).filter(({ status }) => status === 'failed'),
     ]
       .filter((row) => isShown(row) && (group === GROUPS[0] ? !parts.has(row.id) : group === groupOf(row)))
@@ -106,7 +108,7 @@ function summaryOf(row: Row): VNode | string {
   if (groupOf(row) !== 'Backups') return 'Saved when it went to the trash';
   return (
     <>
-      Backup <Badge state={row.status} /> {row.error}
+      Backup <Badge state={row.status} /> {row.error} {'note' in row ? row.note : null}
     </>
   );
 }

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import type { BackupResource, BackupScheduleResource } from '../../src/api/data/backup.ts';
+import { withTimeLeft } from '../../src/lib/text/time-left.ts';
 import type { RunningBackupResource } from '../../src/api/data/copy.ts';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import type { AppProps } from '../app/props.ts';
@@ -63,6 +64,7 @@ function Progress({ run }: { readonly run: RunningBackupResource | undefined }):
   return (
     <>
       <Badge state="running" /> {formatSize(done)} {total === null ? 'so far' : `of ${formatSize(total)}`}
+      {withTimeLeft(run.seconds_left)}
     </>
   );
 }

@@ -45,6 +45,8 @@ export type RunningBackup = {
   readonly doneBytes: number;
   /** Null while unknown, and for archives. */
   readonly totalBytes: number | null;
+  /** For the volume that it is reading. */
+  readonly secondsLeft?: number | null | undefined;
 };
 
 /** Data that can be read as a file. An upload is a blob on `peer`. */

@@ -57,12 +57,13 @@ const SILENCE_MS = 3_600_000;
 
 function visible(request: ApiRequest): readonly BackupResource[] {
   const view = request.view();
+  const { role, scopes } = request.caller;
   return view.backups.runs
     .toSorted((a, b) => b.at - a.at)
     .flatMap((run) => {
       const schedule = view.backups.schedules.get(run.schedule);
       return schedule !== undefined && seesBackupsOf(request, schedule)
-        ? [backupResource(view, schedule, run)]
+        ? [backupResource(view, schedule, run, role === 'admin' && scopes.includes('global'))]
         : [];
     });
 }

@@ -3,6 +3,7 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { RunningBackup } from '../../../src/interfaces/backups.ts';
 import { FORMAT_WITH_MIRRORS } from '../../../src/ledger/format.ts';
+import { secondsLeft } from '../../../src/lib/text/time-left.ts';
 import { idShape } from '../../lib/peer-service/shapes.ts';
 import { askBackupPeer, type BackupRequest } from './backup-service.ts';
 import type { BackupParts } from './parts.ts';
@@ -18,6 +19,7 @@ const listed = z.array(
     at: z.number(),
     doneBytes: z.number(),
     totalBytes: z.number().nullable(),
+    secondsLeft: z.number().nullish(),
   }),
 );
 
@@ -47,15 +49,26 @@ export class RunningBackups {
     const { localPeer, closing } = this.#parts;
     const entry: Entry = { schedule, stop: new AbortController(), shown: null };
     this.#entries.add(entry);
+    const step = { began: 0, skippedBytes: 0 };
     return {
       signal: AbortSignal.any([closing, entry.stop.signal]),
       report(doneBytes, totalBytes) {
+        const { shown } = entry;
+        // Each volume, and each attempt at one, has a pace of its own.
+        if (shown === null || shown.doneBytes === 0 || doneBytes < shown.doneBytes)
+          Object.assign(step, { began: performance.now(), skippedBytes: doneBytes });
         entry.shown = {
           schedule,
           peer: localPeer.self,
-          at: entry.shown?.at ?? Date.now(),
+          at: shown?.at ?? Date.now(),
           doneBytes,
           totalBytes,
+          secondsLeft: secondsLeft({
+            ...step,
+            doneBytes,
+            totalBytes,
+            elapsedMs: performance.now() - step.began,
+          }),
         };
       },
       finish() {
@@ -71,7 +84,9 @@ export class RunningBackups {
 
   async everywhere(): Promise<readonly RunningBackup[]> {
     const lists = await this.#askOthers({ do: 'running' }, listed, LIST_MS);
-    return [...this.here(), ...lists.flat()];
+    // The host that makes a backup of the cluster may be waiting for another, which reads a volume.
+    const isWaiting = ({ doneBytes, totalBytes }: RunningBackup): number => Number(doneBytes === totalBytes);
+    return [...this.here(), ...lists.flat()].sort((a, b) => isWaiting(a) - isWaiting(b));
   }
 
   cancelHere(schedule: string): boolean {

@@ -1,3 +1,4 @@
+import { withTimeLeft } from '../../../src/lib/text/time-left.ts';
 import { lstat } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { resolve } from 'node:path';
@@ -52,9 +53,13 @@ export function backupSchedulePath(id: string): `/kith/backup-schedules/${string
   return `/kith/backup-schedules/${encodeURIComponent(id)}`;
 }
 
-/** `52 MB of 80 MB` */
-export function backupProgress({ done_bytes: done, total_bytes: total }: RunningBackupResource): string {
-  return `${formatBytes(done)} ${total === null ? 'so far' : `of ${formatBytes(total)}`}`;
+/** `52 MB of 80 MB, about 5s left` */
+export function backupProgress({
+  done_bytes: done,
+  total_bytes: total,
+  seconds_left: left,
+}: RunningBackupResource): string {
+  return `${formatBytes(done)} ${total === null ? 'so far' : `of ${formatBytes(total)}`}${withTimeLeft(left)}`;
 }
 
 export function parseAppAndName(flag: string, text: string): { readonly app: string; readonly name: string } {

@@ -11,6 +11,7 @@ import {
   backupSubjectText,
   backupTargetText,
 } from '../../ledger/backups/describe-backup.ts';
+import { unsettledNote } from './unsettled-note.ts';
 import type { View } from '../../ledger/view.ts';
 import { type AppRef, appRef } from '../app.ts';
 import { isoTime } from '../time.ts';
@@ -41,6 +42,8 @@ export type BackupResource = About & {
   /** A `partial` backup can be restored, but lacks some data or did not reach its target. An `unreachable` one is on a removed host. */
   readonly status: 'succeeded' | 'partial' | 'failed' | 'unreachable';
   readonly error: string | null;
+  /** Present if files kept changing while they were read. Only an admin gets their names. */
+  readonly note?: string;
   readonly file: string | null;
   readonly bytes: number | null;
   readonly sealed: boolean;
@@ -76,9 +79,15 @@ export type RecoveryResource = { readonly notes: readonly string[] };
 /** How many files a backup site has put back, and how many backups are listed again. */
 export type UndeletionResource = { readonly files: number; readonly backups: number };
 
-export function backupResource(view: View, schedule: BackupSchedule, run: BackupRun): BackupResource {
+export function backupResource(
+  view: View,
+  schedule: BackupSchedule,
+  run: BackupRun,
+  showsPaths: boolean = false,
+): BackupResource {
   const { file, error } = run;
   const location = locationOfRun(schedule, run);
+  const note = file && unsettledNote(view, file, showsPaths);
   const stored = isOnRemovedHost(view, hostOfTarget(location))
     ? 'unreachable'
     : error === null
@@ -90,6 +99,7 @@ export function backupResource(view: View, schedule: BackupSchedule, run: Backup
     ...aboutBackup(view, schedule.subject, location),
     status: file === null ? 'failed' : stored,
     error,
+    ...(note !== null && { note }),
     file: file?.name ?? null,
     bytes: file?.bytes ?? null,
     sealed: file?.passphrase != null && schedule.isForPoints !== true,

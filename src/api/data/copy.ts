@@ -31,6 +31,8 @@ export type RunningBackupResource = About & {
   readonly schedule: string;
   readonly done_bytes: number;
   readonly total_bytes: number | null;
+  /** For the volume that it is reading, at the pace so far. Older agents omit it. */
+  readonly seconds_left?: number | null;
   readonly started_at: string;
 };
 
@@ -83,13 +85,14 @@ export function copyResource(view: View, present: Present, copy: RecordedCopy): 
 export function runningBackupResource(
   view: View,
   { id, subject, target }: BackupSchedule,
-  { at, doneBytes, totalBytes }: RunningBackup,
+  { at, doneBytes, totalBytes, secondsLeft = null }: RunningBackup,
 ): RunningBackupResource {
   return {
     schedule: id,
     ...aboutBackup(view, subject, target),
     done_bytes: doneBytes,
     total_bytes: totalBytes,
+    seconds_left: secondsLeft,
     started_at: isoTime(at),
   };
 }
