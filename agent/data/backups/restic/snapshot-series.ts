@@ -11,6 +11,7 @@ import type { BackupParts } from '../parts.ts';
 import type { BackupJob } from '../running-backups.ts';
 import { backupPaths } from './backup-paths.ts';
 import type { Restic } from './restic.ts';
+import { removeUnrecorded } from './upkeep.ts';
 
 const VERSION_WITH_NO_SCAN = 15;
 
@@ -37,7 +38,7 @@ export type MadeSnapshot = {
   readonly files: number;
   readonly unread: UnsettledFiles | undefined;
 };
-type Parts = Pick<BackupParts, 'name' | 'resticWorkspace'> & {
+type Parts = BackupParts & {
   readonly restic: Restic;
   readonly repository: string;
   readonly job: BackupJob;
@@ -127,14 +128,13 @@ export class SnapshotSeries implements AsyncDisposable {
     this.#kept = id;
   }
 
-  /** Removes the other snapshots. If that fails, their notes stay for `removeUnrecorded`. */
+  /** Removes the other snapshots. If that fails, the next backup does. */
   async [Symbol.asyncDispose](): Promise<void> {
     const { restic, resticWorkspace, repository } = this.#parts;
-    for (const file of this.#written.filter((each) => basename(each) !== this.#kept))
-      await restic.files
-        .remove(file)
-        .then(() => resticWorkspace.dropNote(repository, file))
-        .catch(() => undefined);
+    const spoiled = this.#written.filter((file) => basename(file) !== this.#kept);
+    for (const file of spoiled) resticWorkspace.heldSnapshots.delete(file);
+    if (spoiled.length > 0)
+      await removeUnrecorded(this.#parts, repository, restic.files).catch(() => undefined);
     for (const file of this.#written) resticWorkspace.heldSnapshots.delete(file);
   }
 }
