@@ -6,7 +6,7 @@ export const APP = 'notes';
 /** Each host's own router, from inside its namespace. */
 export const ROUTER = 'http://127.0.0.1:8001';
 
-/** A client of the app in `app/`. Like a browser tab, it keeps an event stream open while it writes. A visit writes nothing. */
+/** A client of the app in `app/`. Like a browser tab, it keeps an event stream open while it writes. A visit does neither. */
 export function notesSession(url: string, action: '/note' | '/visit' = '/note'): Session {
   let events: ClientRequest | null = null;
   const ask = async <T>(path: string, ...args: readonly string[]): Promise<T> => {
@@ -19,9 +19,10 @@ export function notesSession(url: string, action: '/note' | '/visit' = '/note'):
     prepare: async () => {},
     read: () => ask<string[]>('/ids'),
     write: (id) => {
-      events ??= get(url, { headers: { host: `${APP}.localhost` } })
-        .on('error', () => {})
-        .on('close', () => (events = null));
+      if (action === '/note')
+        events ??= get(url, { headers: { host: `${APP}.localhost` } })
+          .on('error', () => {})
+          .on('close', () => (events = null));
       return ask<string>(action, id);
     },
     destroy: () => void events?.destroy(),

@@ -4,6 +4,7 @@ import { digits } from '../../bench/stats.ts';
 import { seconds } from '../databases/verdict.ts';
 import { APP_SOURCE } from '../files/folders.ts';
 import { print } from '../share-rounds.ts';
+import { addAlbums, mustHaveAlbums, restoreAlbums } from './albums.ts';
 import { burn, cutPower, finishRestore, mustBeRestored, restoreSmallApp, SMALL_APP } from './fire.ts';
 import { JOB_MS, LibraryLab, type Cost, type LibraryOptions } from './library-lab.ts';
 import { bytesOf, tagPhoto } from './photos.ts';
@@ -16,6 +17,7 @@ type Step = {
   /** It may read and write the whole library. Later steps need it, so its failure ends the lab. */
   readonly isFull?: true;
   readonly needsCopy?: true;
+  readonly needsDocker?: true;
 };
 
 /**
@@ -44,6 +46,7 @@ const STEPS: readonly Step[] = [
   { name: 'a night without changes', run: (library) => library.night() },
   { name: 'a fire, until the small app serves', isFull: true, prepare: burn, run: restoreSmallApp },
   { name: 'the restore after a power cut', isFull: true, prepare: cutPower, run: finishRestore },
+  { name: 'the restore of the host folder', isFull: true, needsDocker: true, run: restoreAlbums },
 ];
 
 /** Takes a large library through ordinary events, and restores it after a fire. Returns whether all went well. */
@@ -55,6 +58,7 @@ export async function playLibrary(
   using logs = new DisposableStack();
   logs.defer(() => options.logs !== undefined && library.saveOwnLogs(options.logs));
   await library.deploy({ files: 20, databaseBytes: 1e5, isTied: false }, SMALL_APP);
+  if (options.hasDocker) await addAlbums(library);
   const { count, videos } = library.photos;
   const limit = bytesOf(library.photos) * LIMIT.share + count * LIMIT.perName + LIMIT.fixed;
   const about = `${count.toLocaleString('en')} photos and ${videos} videos, ${mb(bytesOf(library.photos))}`;
@@ -64,7 +68,8 @@ export async function playLibrary(
     [],
   );
   let isOk = true;
-  for (const step of STEPS.filter(({ needsCopy }) => !needsCopy || options.hosts > 1)) {
+  for (const step of STEPS) {
+    if ((step.needsCopy && options.hosts === 1) || (step.needsDocker && !options.hasDocker)) continue;
     try {
       await step.prepare?.(library);
       const cost = await library.measure(() => step.run(library));
@@ -76,7 +81,10 @@ export async function playLibrary(
       if (step.isFull) return false;
     }
   }
-  const problems = await mustBeRestored(library).then(
+  const problems = await Promise.all([
+    mustBeRestored(library),
+    options.hasDocker && mustHaveAlbums(library),
+  ]).then(
     () => [],
     (error: unknown) => [String(error)],
   );
