@@ -31,8 +31,12 @@ export class LabDisk implements AsyncDisposable {
     this.#settings = `${at}.settings`;
   }
 
+  get readBytes(): number {
+    return this.#countedBytes(2);
+  }
+
   get writtenBytes(): number {
-    return Number(readLine(`/sys/block/${this.#device}/stat`).split(/\s+/)[6]) * SECTOR_BYTES;
+    return this.#countedBytes(6);
   }
 
   /** Mounts an empty disk. The host must be off. */
@@ -159,6 +163,10 @@ export class LabDisk implements AsyncDisposable {
     return basename(
       execFileSync('findmnt', ['-no', 'SOURCE', this.#inside('')], { encoding: 'utf8' }).trim(),
     );
+  }
+
+  #countedBytes(column: number): number {
+    return Number(readLine(`/sys/block/${this.#device}/stat`).split(/\s+/)[column]) * SECTOR_BYTES;
   }
 
   #inside(relativePath: string): string {

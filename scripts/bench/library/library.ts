@@ -19,7 +19,15 @@ type Sample = Omit<Cost, 'pauseMs'> & { readonly pauseMs?: number };
 
 const USUAL = { files: '20000,200000', repeats: '3' } as const;
 const QUICK = { files: '2000', repeats: '1' } as const;
-const COLUMNS = ['Time, s', 'CPU, s', 'Read, MB', 'Read, %', 'Written, MB', "App's pause, s", 'Memory, MB'];
+const COLUMNS = [
+  'Time, s',
+  'CPU, s',
+  'Read from disk, %',
+  'Read in all, MB',
+  'Written, MB',
+  "App's pause, s",
+  'Memory, MB',
+];
 const ALONE = { first: 'The same with restic alone', night: 'A night with restic alone' } as const;
 const NIGHT = 'A night without changes';
 
@@ -79,10 +87,10 @@ async function resticAlone({ lab, disks }: LibraryLab, ...args: readonly string[
     RESTIC_PASSWORD: PASSPHRASE,
     RESTIC_CACHE_DIR: join(disks.of(lab.first), 'cache'),
   };
-  const before = await disks.writtenBytes(lab.hosts);
+  const diskUse = await disks.watch(lab.hosts);
   const script = join(import.meta.dirname, 'restic-alone.py');
   const { stdout } = must(await run('python3', [script, ...args], { env, withinMs: JOB_MS }));
-  return { ...(JSON.parse(stdout) as Sample), writtenBytes: (await disks.writtenBytes(lab.hosts)) - before };
+  return { ...(JSON.parse(stdout) as Sample), ...(await diskUse()) };
 }
 
 function report(library: LibraryLab, rows: ReadonlyMap<string, readonly Sample[]>): string {
@@ -106,8 +114,8 @@ function rowOf({ photos }: LibraryLab, name: string, samples: readonly Sample[])
   const cells = [
     cell('ms', 1_000),
     cell('cpuMs', 1_000),
+    cell('diskReadBytes', bytesOf(photos) / 100),
     cell('readBytes', 1e6),
-    cell('readBytes', bytesOf(photos) / 100),
     cell('writtenBytes', 1e6),
     cell('pauseMs', 1_000),
     cell('peakBytes', 1e6),

@@ -4,6 +4,11 @@ import { must, run } from '../../lib/kith.ts';
 import { LabDisk } from '../disk.ts';
 import type { LabHost } from '../host.ts';
 
+/** Reads count on the disks with the library, and writes on all. */
+export type DiskUse = { readonly diskReadBytes: number; readonly writtenBytes: number };
+
+/** Skips the photos' folders, whose names have two characters. */
+const FORGET_VIDEOS = '-name ?? -prune -o -name *.mp4 -exec dd if={} iflag=nocache count=0 ;'.split(' ');
 /** The images are sparse. This size gives ext4 four million inodes. */
 const SIZE = '64G';
 
@@ -49,11 +54,27 @@ export class LargeDisks implements AsyncDisposable {
     await new LabDisk(this.of(host))[Symbol.asyncDispose]();
   }
 
-  /** Flushes all disks of these hosts, and tells how much has been written to them since they were mounted. */
-  async writtenBytes(hosts: readonly LabHost[]): Promise<number> {
-    const points = [this.usb, ...hosts.flatMap((host) => [host.dir, this.of(host)])];
-    must(await run('sync', ['--file-system', ...points]));
-    return points.reduce((sum, at) => sum + new LabDisk(at).writtenBytes, 0);
+  /** Drops the videos from the cache, so that the disks notice who reads them. The result counts from now. */
+  async watch(hosts: readonly LabHost[]): Promise<() => Promise<DiskUse>> {
+    const large = hosts.map((host) => this.of(host));
+    const all = [this.usb, ...large, ...hosts.map(({ dir }) => dir)];
+    const count = async (): Promise<DiskUse> => {
+      must(await run('sync', ['--file-system', ...all]));
+      return {
+        diskReadBytes: large.reduce((sum, at) => sum + new LabDisk(at).readBytes, 0),
+        writtenBytes: all.reduce((sum, at) => sum + new LabDisk(at).writtenBytes, 0),
+      };
+    };
+    const before = await count();
+    // `find` fails if a file vanishes, but goes on.
+    await run('find', [...large, ...FORGET_VIDEOS]);
+    return async () => {
+      const { diskReadBytes, writtenBytes } = await count();
+      return {
+        diskReadBytes: diskReadBytes - before.diskReadBytes,
+        writtenBytes: writtenBytes - before.writtenBytes,
+      };
+    };
   }
 
   /** The hosts must be off. */

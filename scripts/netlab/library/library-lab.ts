@@ -13,20 +13,20 @@ import type { LabHost } from '../host.ts';
 import { Lab } from '../lab.ts';
 import { monotonicMs } from '../laptop/plan.ts';
 import { until } from '../until.ts';
-import { LargeDisks } from './disks.ts';
+import { LargeDisks, type DiskUse } from './disks.ts';
 import { Meter, type Used } from './meter.ts';
 import { bytesOf, createPhotos, planPhotos, type Photos } from './photos.ts';
 
 export type LibraryOptions = { readonly files: number; readonly hosts: number; readonly hasDocker: boolean };
 
 /** What one job has cost all hosts together, with the work that followed it. */
-export type Cost = Used & {
-  readonly ms: number;
-  readonly writtenBytes: number;
-  readonly peakBytes: number;
-  /** The longest time in which the app answered no visitor. */
-  readonly pauseMs: number;
-};
+export type Cost = Used &
+  DiskUse & {
+    readonly ms: number;
+    readonly peakBytes: number;
+    /** The longest time in which the app answered no visitor. */
+    readonly pauseMs: number;
+  };
 
 /** The longest wait for one job. */
 export const JOB_MS = 3_600_000;
@@ -157,7 +157,7 @@ export class LibraryLab extends FilesLab {
   /** Does a job, and waits until the hosts are at rest again. */
   async measure(job: () => Promise<unknown>): Promise<Cost> {
     const { hosts } = this.lab;
-    const writtenBefore = await this.disks.writtenBytes(hosts);
+    const diskUse = await this.disks.watch(hosts);
     using meter = new Meter(hosts);
     const began = monotonicMs();
     await job();
@@ -165,8 +165,7 @@ export class LibraryLab extends FilesLab {
     const { used, peakBytes } = meter;
     const answers = [began, ...this.#visitors.acks(began).map(({ endedAt }) => endedAt), monotonicMs()];
     const gapMs = answers.reduce((most, at, index) => Math.max(most, at - (answers[index - 1] ?? at)), 0);
-    const writtenBytes = (await this.disks.writtenBytes(hosts)) - writtenBefore;
-    return { ...used, ms, writtenBytes, peakBytes, pauseMs: Math.max(0, gapMs - VISIT_MS) };
+    return { ...used, ...(await diskUse()), ms, peakBytes, pauseMs: Math.max(0, gapMs - VISIT_MS) };
   }
 
   override async [Symbol.asyncDispose](): Promise<void> {

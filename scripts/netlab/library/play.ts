@@ -20,11 +20,15 @@ type Step = {
   readonly needsDocker?: true;
 };
 
-/**
- * What any other step may read, and may write: a share of the bytes, some more for each name, and a fixed amount for the
- * changes. For each name, restic reads its index and its cached folders, and a live copy its own index.
- */
-const LIMIT = { share: 0.02, perName: 1_000, fixed: 100e6 } as const;
+/** What any other step may use: this share of the library's bytes, some more for each name, and a fixed amount. */
+const SHARE_MAX = 0.02;
+const LIMITS = [
+  // Linux may have dropped the inodes and folders from its cache.
+  { key: 'diskReadBytes', verb: 'read from the disks at most', perName: 1_000, fixed: 20e6 },
+  // Each of restic's passes reads its index and its cached folders. The agent reads its code, and /proc all the time.
+  { key: 'readBytes', verb: 'read in all at most', perName: 3_000, fixed: 200e6 },
+  { key: 'writtenBytes', verb: 'write at most', perName: 500, fixed: 50e6 },
+] as const;
 const WRITE_MS = 400;
 const TAG_MS = 200;
 
@@ -60,12 +64,15 @@ export async function playLibrary(
   await library.deploy({ files: 20, databaseBytes: 1e5, isTied: false }, SMALL_APP);
   if (options.hasDocker) await addAlbums(library);
   const { count, videos } = library.photos;
-  const limit = bytesOf(library.photos) * LIMIT.share + count * LIMIT.perName + LIMIT.fixed;
+  const limits = LIMITS.map(({ key, verb, perName, fixed }) => {
+    const bytes = bytesOf(library.photos) * SHARE_MAX + count * perName + fixed;
+    return { key, bytes, text: `An event may ${verb} ${mb(bytes)}` };
+  });
   const about = `${count.toLocaleString('en')} photos and ${videos} videos, ${mb(bytesOf(library.photos))}`;
   print(
     true,
-    `${about}, set up in ${seconds(performance.now() - began)}. An event may read or write ${mb(limit)}`,
-    [],
+    `${about}, set up in ${seconds(performance.now() - began)}`,
+    limits.map(({ text }) => text),
   );
   let isOk = true;
   for (const step of STEPS) {
@@ -73,9 +80,11 @@ export async function playLibrary(
     try {
       await step.prepare?.(library);
       const cost = await library.measure(() => step.run(library));
-      const isOver = !step.isFull && Math.max(cost.readBytes, cost.writtenBytes) > limit;
-      const notes = [...library.remarks.splice(0), ...(isOver ? [`That is more than ${mb(limit)}`] : [])];
-      isOk = print(!isOver, `${step.name}: ${describe(cost, step)}`, notes) && isOk;
+      const broken = limits.flatMap(({ key, bytes, text }) =>
+        !step.isFull && cost[key] > bytes ? text : [],
+      );
+      const notes = [...library.remarks.splice(0), ...broken];
+      isOk = print(broken.length === 0, `${step.name}: ${describe(cost, step)}`, notes) && isOk;
     } catch (error) {
       isOk = print(false, step.name, [String(error)]);
       if (step.isFull) return false;
@@ -142,13 +151,13 @@ async function nightWithoutCopy(library: LibraryLab): Promise<void> {
 }
 
 function describe(
-  { ms, cpuMs, readBytes, writtenBytes, pauseMs, peakBytes }: Cost,
+  { ms, cpuMs, readBytes, diskReadBytes, writtenBytes, pauseMs, peakBytes }: Cost,
   { prepare }: Step,
 ): string {
   return [
     seconds(ms),
     `CPU ${seconds(cpuMs)}`,
-    `read ${mb(readBytes)}`,
+    `read ${mb(diskReadBytes)} from the disks and ${mb(readBytes)} in all`,
     `wrote ${mb(writtenBytes)}`,
     // After the fire, the app is down until the restore ends.
     ...(prepare === undefined ? [`pause ${seconds(pauseMs)}`] : []),
