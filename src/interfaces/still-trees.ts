@@ -21,6 +21,8 @@ export type StillReading<T> = {
   /** The `at` of the tree with which the next `work` compares its own. That may be the tree of the `work` before. */
   readonly since: () => number | null;
   readonly work: (tree: StillTree) => Promise<T>;
+  /** Replaces the first `work` if the volume was at this time exactly as in the tree of `since`. */
+  readonly ifUnchanged?: (at: number) => T;
   /** How many regular files the work has found. */
   readonly filesIn?: (result: T) => number;
   readonly signal: AbortSignal;

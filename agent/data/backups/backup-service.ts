@@ -26,6 +26,7 @@ const request = z.discriminatedUnion('do', [
     repository: z.string(),
     app: idShape<AppId>(),
     volume: idShape<VolumeId>(),
+    isRepeat: z.boolean().optional(),
     parent: snapshotShape.nullable(),
   }),
   z.object({

@@ -236,8 +236,8 @@ export class AgentBackups implements Backups {
       using job = this.#runner.running.start(schedule);
       if (asked.do === 'snapshot-server')
         return { reply: await makeTarSnapshot(parts, repository, asked, job) };
-      const { app, volume, parent } = asked;
-      return { reply: await snapshotHere(parts, repository, { app, volume }, parent, job) };
+      const { app, volume, isRepeat = false, parent } = asked;
+      return { reply: await snapshotHere(parts, repository, { app, volume, isRepeat }, parent, job) };
     }
     if (asked.do === 'restic') return { reply: await resticVersion() };
     if (asked.do === 'running') return { reply: this.#runner.running.here() };

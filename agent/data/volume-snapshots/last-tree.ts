@@ -27,8 +27,9 @@ export function seenOf({ ino, size, mtimeNs }: BigIntStats): string {
  * read that file again. This list finds the changes that restic would then miss. Losing it only costs that reading.
  */
 export class LastTree implements Disposable {
+  /** Once saved, this also names a tree. */
+  readonly began = Date.now();
   readonly #tables: Tables;
-  readonly #began = Date.now();
   readonly #isRenewed: boolean;
   #since: number | null = null;
 
@@ -37,28 +38,28 @@ export class LastTree implements Disposable {
     const tables = (this.#tables = new Tables(path, SCHEMA));
     const count = (sql: string): number => tables.get<{ n: number | null }>(sql)?.n ?? 0;
     // The clock was set back.
-    if (count('SELECT max(at) AS n FROM tree') >= this.#began)
-      for (const table of ['tree', 'files']) tables.run(`DELETE FROM ${table} WHERE at >= ?`, this.#began);
+    if (count('SELECT max(at) AS n FROM tree') >= this.began)
+      for (const table of ['tree', 'files']) tables.run(`DELETE FROM ${table} WHERE at >= ?`, this.began);
     const names = count('SELECT user_version AS n FROM pragma_user_version');
     this.#isRenewed =
       names > 0 && count('SELECT count(*) AS n FROM files') > names * ROWS_MAX.perName + ROWS_MAX.spare;
-    tables.run('INSERT INTO tree VALUES (?)', this.#began);
+    tables.run('INSERT INTO tree VALUES (?)', this.began);
   }
 
   /** Chooses the tree to compare with. Returns whether it is known. */
   choose(at: number | null): boolean {
-    const isKnown = this.#tables.get('SELECT 1 FROM tree WHERE at = ? AND at < ?', at, this.#began);
+    const isKnown = this.#tables.get('SELECT 1 FROM tree WHERE at = ? AND at < ?', at, this.began);
     this.#since = isKnown === undefined ? null : at;
     return this.#since !== null;
   }
 
   latest(path: string): Row | undefined {
-    return this.#rowAt(path, this.#began);
+    return this.#rowAt(path, this.began);
   }
 
   note(path: string, { seen, ctime }: FileState, latest: Row | undefined = this.latest(path)): void {
     if (!this.#isRenewed && latest?.seen === seen && latest.ctime === ctime) return;
-    this.#tables.run('REPLACE INTO files VALUES (?, ?, ?, ?)', TREE + path, this.#began, seen, ctime);
+    this.#tables.run('REPLACE INTO files VALUES (?, ?, ?, ?)', TREE + path, this.began, seen, ctime);
   }
 
   /** Only a link has changed the file's ctime. */
@@ -89,8 +90,8 @@ export class LastTree implements Disposable {
   record(at: number, names: number): void {
     const tables = this.#tables;
     if (this.#isRenewed)
-      for (const table of ['tree', 'files']) tables.run(`DELETE FROM ${table} WHERE at < ?`, this.#began);
-    if (at >= this.#began) tables.run('INSERT INTO tree VALUES (?)', at);
+      for (const table of ['tree', 'files']) tables.run(`DELETE FROM ${table} WHERE at < ?`, this.began);
+    if (at >= this.began) tables.run('INSERT INTO tree VALUES (?)', at);
     tables.run(`PRAGMA user_version = ${names}`);
     this.save();
   }

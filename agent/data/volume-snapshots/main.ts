@@ -33,7 +33,14 @@ type Parts = {
 const data = workerData as ThreadData;
 const owned = new DisposableStack();
 const findings = new AttemptFindings();
-const state = { ignoresCtime: false, inPlace: [] as readonly string[], bytes: 0, files: 0, findings };
+const state = {
+  ignoresCtime: false,
+  inPlace: [] as readonly string[],
+  bytes: 0,
+  files: 0,
+  unchangedAt: null as number | null,
+  findings,
+};
 let parts: Parts | undefined;
 let failure: TreeFailure | undefined;
 
@@ -88,6 +95,7 @@ function survey(mapped: ReadonlySet<bigint>, since: number | null): Parts {
   const resting = new RestingFolders(shared);
   state.ignoresCtime = resting.survey(since);
   state.bytes = resting.total.bytes;
+  if (resting.isUnchanged) state.unchangedAt = last.began;
   const pool = new FilePool({ ...shared, dir: join(dir, POOL), copier });
   const follower = owned.use(new VolumeFollower({ ...shared, pool, resting }));
   return { last, resting, follower, tree: new PrivateTree({ ...shared, pool, follower }) };

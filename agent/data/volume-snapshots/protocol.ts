@@ -28,6 +28,8 @@ export type TreeRequest =
 /** `files` counts those of the tree, once it has been checked. */
 export type TreeState = Required<Pick<StillTree, 'ignoresCtime' | 'inPlace' | 'bytes'>> & {
   readonly files: number;
+  /** The time of the survey, if that found the volume as it was in the tree of `since`. */
+  readonly unchangedAt: number | null;
   readonly findings: Findings;
 };
 export type TreeFailure = Pick<PlatformError, 'code' | 'message' | 'hint'>;

@@ -37,7 +37,7 @@ export type VolumeInUse = Pick<TreeSetup, 'source' | 'dir' | 'lastPath' | 'isDat
 
 export async function readInUse<T>(
   volume: VolumeInUse,
-  { work, signal, since, filesIn }: StillReading<T>,
+  { work, signal, since, filesIn, ifUnchanged }: StillReading<T>,
   known: Lessons = NO_LESSONS,
 ): Promise<StillResult<T>> {
   const { source, dir, lastPath, isDatabase } = volume;
@@ -49,7 +49,11 @@ export async function readInUse<T>(
     await using thread = new TreeThread({ source, dir, lastPath, isDatabase, lessons }, signal);
     const at = await takeInstant(thread, volume, since(), signal);
     volume.mustBeCurrent();
-    const { ignoresCtime, inPlace, bytes, findings: early } = await thread.ask({ tag: 'build' });
+    const { ignoresCtime, inPlace, bytes, unchangedAt, findings: early } = await thread.ask({ tag: 'build' });
+    if (ifUnchanged !== undefined && unchangedAt !== null && lessons === known) {
+      await thread.ask({ tag: 'dismantle' });
+      return { result: ifUnchanged(unchangedAt) };
+    }
     const tree = { folder: join(dir, TREE), at, ignoresCtime, inPlace, bytes, signal };
     const [outcome] = await Promise.allSettled(learn(lessons, early) === null ? [work(tree)] : []);
     const dismantled = await thread.ask({ tag: 'dismantle' });

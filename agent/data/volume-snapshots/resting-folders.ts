@@ -43,9 +43,15 @@ export class RestingFolders {
   readonly #parts: Parts;
   readonly #busy = new Set<string>();
   readonly #inPlace = new Set<string>();
+  #hasChanged = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+  }
+
+  /** Whether the survey found every name as it was in the tree of `since`. */
+  get isUnchanged(): boolean {
+    return !this.#hasChanged && this.#busy.size === 0;
   }
 
   /** Notes the state of every name. Returns whether restic may ignore ctime. */
@@ -59,6 +65,7 @@ export class RestingFolders {
       mustGoOn();
       const [latest, state, kind] = [last.latest(path), stateOf(stats), kindOf(stats)];
       last.note(path, state, latest);
+      this.#hasChanged ||= !isKnown || (latest?.at ?? Infinity) > (since ?? 0) || !isSame(latest, stats);
       this.total.names += 1;
       // The private tree leaves devices out.
       if (isUnsettled(stats) || (kind === null && !stats.isSocket()))

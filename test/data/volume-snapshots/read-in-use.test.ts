@@ -61,6 +61,19 @@ test('leaves resting folders alone, and writes nothing about them the second tim
   expect(sh(source, CTIMES)).toBe(before);
 });
 
+test.each([
+  ['', 'skipped'],
+  ['rm a/2', 'read'],
+  [`echo 2 >a/1; ${AGE} a/1`, 'read'],
+])('a second reading after "%s" is %s', async (change, outcome) => {
+  const { source, read } = await volumeWith(`mkdir a; echo 1 | tee a/1 a/2; ${AGE} a/*`);
+  const first = await read(({ at }) => at);
+  sh(source, `${change}\nsleep 0.11`);
+  // Another schedule sees the change first.
+  await read(() => {});
+  expect(await read(() => 'read', { since: () => first, ifUnchanged: () => 'skipped' })).toBe(outcome);
+});
+
 test('deleting, renaming and replacing files in a busy folder does not spoil a reading', async () => {
   const { source, read, attempts } = await volumeWith(`echo 1 | tee a b c; ${AGE} *; ${LOG}`);
   const change = 'rm a; mv b moved; echo 2 >new; mv new c; echo 3 >>c';

@@ -42,8 +42,8 @@ import { fetchPieces, writePieces } from './ledger-pieces.ts';
 import { snapshotServer } from './snapshot-server.ts';
 import { type WatchHere, WatchingHosts } from './watching-hosts.ts';
 
-/** A first pass that took longer is repeated, to bring it close to the databases. */
-const QUICK_PASS_MS = 60_000;
+/** A first pass that took longer and sent more is repeated, to bring it close to the databases. Names alone take as long again. */
+const QUICK_PASS = { ms: 60_000, bytes: 16 * 1024 ** 2 } as const;
 /** A smaller ledger costs less in the archive than another run of restic would. */
 const LEDGER_BYTES_MIN = 16 * 1024;
 
@@ -89,7 +89,9 @@ export class ClusterSnapshots implements AsyncDisposable {
     await watching.start(all.filter(isNamed));
     const began = performance.now();
     await this.#readAll(all.filter(isNamed));
-    if (performance.now() - began > QUICK_PASS_MS) {
+    const sent = this.#made.filter(({ volume }) => named.some((each) => each.volume.id === volume));
+    const sentBytes = sent.reduce((sum, { restic }) => sum + restic.sentBytes, 0);
+    if (performance.now() - began > QUICK_PASS.ms && sentBytes > QUICK_PASS.bytes) {
       await watching.start(all.filter(isNamed));
       await this.#readAll(all.filter(isNamed));
     }
@@ -150,16 +152,17 @@ export class ClusterSnapshots implements AsyncDisposable {
           ({ file }) => file?.snapshots?.list ?? [],
         );
         const parent = [...this.#made, ...earlier].find(({ volume }) => volume === ref.volume) ?? null;
+        const source = { ...ref, isRepeat: parent !== null && this.#made.includes(parent) };
         const asked = {
           do: 'snapshot',
           schedule: this.#schedule.id,
           repository: this.#repository.name,
-          ...ref,
+          ...source,
           parent,
         } as const;
         const at = Date.now();
         const made = await (peer === parts.localPeer.self
-          ? snapshotHere(parts, this.#repository, ref, parent, this.#job)
+          ? snapshotHere(parts, this.#repository, source, parent, this.#job)
           : askBackupPeer(parts, peer, asked, snapshotShape, RESTIC_MS));
         await this.#keep({ ...made, at });
       });
@@ -232,7 +235,10 @@ export class ClusterSnapshots implements AsyncDisposable {
   async #keep(snapshot: Snapshot): Promise<void> {
     await this.#notePending(snapshot);
     const surplus = this.#made.filter(({ volume }) => volume === snapshot.volume).slice(1);
-    this.#made = [snapshot, ...this.#made.filter((each) => !surplus.includes(each))];
+    this.#made = [
+      snapshot,
+      ...this.#made.filter((each) => !surplus.includes(each) && each.id !== snapshot.id),
+    ];
   }
 
   async #orLeftOut({ app, volume }: AppVolume, work: (ref: VolumeRef) => Promise<void>): Promise<void> {

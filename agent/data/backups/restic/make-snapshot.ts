@@ -18,8 +18,11 @@ const SPARE_BYTES = 32 * 1024 ** 2;
 /** Earlier versions cannot open a compressed repository. */
 const VERSION_WITH_COMPRESSION = 14;
 
-/** A volume, a folder that nothing changes, or a folder that others may change and that is read as it comes. */
-export type SnapshotSource = VolumeRef | string | LiveFolder;
+/**
+ * A volume, a folder that nothing changes, or a folder that others may change and that is read as it comes.
+ * With `isRepeat`, `last` belongs to the same backup, and is itself the result if the volume has not changed since.
+ */
+export type SnapshotSource = (VolumeRef & { readonly isRepeat?: boolean }) | string | LiveFolder;
 
 /**
  * Backs up one instant of a volume whose files are on this host, or a folder that nothing changes.
@@ -58,8 +61,9 @@ export function makeSnapshot(
       { ...parts, restic, repository: name, job, beforeWrite },
       parent ?? null,
     );
+    const earlier = isVolume && ref.isRepeat === true && parent === last?.file ? (parent ?? null) : null;
     const { result, unsettled = result.unread } = await whenUnlocked(files, job.signal, () =>
-      read(parts, series, ref, job.signal),
+      read(parts, series, ref, earlier, job.signal),
     );
     series.keep(result.id);
     return {
@@ -77,12 +81,19 @@ async function read(
   { stillTrees }: BackupParts,
   series: SnapshotSeries,
   source: SnapshotSource,
+  earlier: BackupFile | null,
   signal: AbortSignal,
 ): Promise<StillResult<MadeSnapshot>> {
   const at = Date.now();
   if (typeof source === 'string') return { result: await series.backUp({ folder: source, at, signal }) };
   if ('live' in source) return { result: await series.backUp({ folder: source.live, at, signal }, source) };
+  const { sha256: id, bytes, restic } = earlier ?? {};
+  const same =
+    id && bytes !== undefined && restic
+      ? { id, bytes, folder: restic.folder, files: 0, unread: undefined }
+      : null;
   return await stillTrees.read(source, {
+    ...(same && { ifUnchanged: (treeAt) => ({ ...same, at: treeAt }) }),
     since: () => series.since(),
     work: (tree) => series.backUp(tree),
     filesIn: ({ files }) => files,
