@@ -1,10 +1,11 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { restoreSummary } from '../../src/api/data/folder-words.ts';
+import { restoreProgress, restoreSummary } from '../../src/api/data/folder-words.ts';
 import { shownOf } from '../../src/api/files/raw-path.ts';
 import { WHILE_COPYING } from '../data/limits.ts';
 import { api } from '../lib/api.ts';
 import { formatSize } from '../lib/format.ts';
+import { useResource } from '../lib/resource.ts';
 import { Dialog, type Opened } from '../parts/dialog.tsx';
 import { Checkbox } from '../parts/fields.tsx';
 import { Changed } from '../parts/notice.tsx';
@@ -16,6 +17,7 @@ type Props = Place & Opened & { readonly onRestored?: () => void };
 export function RestoreFolderDialog({ source, path, title, onClose, onRestored }: Props): VNode {
   const [overwrite, setOverwrite] = useState(false);
   const [, backup = ''] = source.id.split('.');
+  const progress = useResource(`/kith/folders/${source.volume}/restore`, { everyMs: 2_000 }).data;
   async function run(): Promise<VNode> {
     const done = await api.post(
       `/kith/folders/${source.volume}/restore`,
@@ -37,6 +39,7 @@ export function RestoreFolderDialog({ source, path, title, onClose, onRestored }
       }}
     >
       <p>This adds the files that the host folder {source.volume} lacks. It deletes nothing.</p>
+      {progress?.running === true && <p role="status">Restoring: {restoreProgress(progress, formatSize)}</p>}
       {path !== '' && (
         <Checkbox
           label={`Also overwrite ${shownOf(path)}`}

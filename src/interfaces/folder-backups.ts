@@ -1,6 +1,7 @@
 import type { RawEntry } from '../api/files/folder-page.ts';
 import type { AddedFiles } from '../data/backups/folder-batches.ts';
 import type { PeerId } from '../ids.ts';
+import type { Progress } from '../lib/text/time-left.ts';
 
 export type FolderRestore = {
   readonly name: string;
@@ -22,4 +23,6 @@ export interface FolderBackups {
   lookUp(peer: PeerId, name: string, paths: readonly string[]): Promise<readonly RawEntry[]>;
   /** It goes on if the caller stops waiting. */
   restore(peer: PeerId, restore: FolderRestore): Promise<RestoredFiles>;
+  /** Null unless that host is restoring the folder. */
+  progress(peer: PeerId, name: string): Promise<Progress | null>;
 }

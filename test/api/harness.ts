@@ -252,7 +252,12 @@ function noBackups(): never {
 }
 
 export const NO_BACKUPS: Backups = {
-  folders: { mustRead: async () => undefined, lookUp: noBackups, restore: noBackups },
+  folders: {
+    mustRead: async () => undefined,
+    lookUp: noBackups,
+    restore: noBackups,
+    progress: async () => null,
+  },
   withRegion: (target) => Promise.resolve(target),
   prepare: noBackups,
   whyNoRestic: noBackups,

@@ -1,5 +1,6 @@
 import {
   folderResource,
+  type FolderProgressResource,
   type FolderResource,
   type FolderRestoreResource,
 } from '../../../src/api/data/folder.ts';
@@ -16,6 +17,7 @@ import { notFound, PlatformError } from '../../../src/errors.ts';
 import { shortBackupId } from '../../../src/ledger/backups/describe-backup.ts';
 import { folderBackups } from '../../../src/ledger/backups/folder-backups.ts';
 import { FORMAT_WITH_FOLDER_BACKUPS } from '../../../src/ledger/format.ts';
+import { secondsLeft } from '../../../src/lib/text/time-left.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -90,6 +92,19 @@ export async function restoreFolder(
         ? ["Kith does not copy the files to the folder's other hosts"]
         : []),
     ],
+  });
+}
+
+export async function showProgress(request: ApiRequest): Promise<Reply<FolderProgressResource>> {
+  const name = request.param('folder');
+  mustFindFolder(request.view(), name);
+  const host = hostOfFolder(request.view(), request.peers(), name);
+  const found = 'peer' in host ? await request.api.backups.folders.progress(host.peer, name) : null;
+  return ok({
+    running: found !== null,
+    done_bytes: found?.doneBytes ?? 0,
+    total_bytes: found?.totalBytes ?? null,
+    seconds_left: found && secondsLeft(found),
   });
 }
 

@@ -1,7 +1,12 @@
 import { seesAllApps } from '../../../src/api/access.ts';
 import { inventoryEndpoints } from '../../../src/api/endpoints/inventory.ts';
 import { holdingsOf } from '../../../src/api/inventory/holdings.ts';
-import type { DataResource, PlannedSwitch } from '../../../src/api/inventory/inventory-types.ts';
+import { folderResource } from '../../../src/api/data/folder.ts';
+import type {
+  DataResource,
+  DataSizeResource,
+  PlannedSwitch,
+} from '../../../src/api/inventory/inventory-types.ts';
 import { inventoryOf } from '../../../src/api/inventory/inventory.ts';
 import { planSpread, volumesToMeasure } from '../../../src/data/protection/plan-spread.ts';
 import type { Scene } from '../../../src/api/survival/app-losses.ts';
@@ -16,7 +21,7 @@ export const inventoryRoutes = [
   route(inventoryEndpoints.list, (request) => list(request, request.visibleApps())),
   route(inventoryEndpoints.ofApp, (request) => list(request, [request.app()])),
   route(inventoryEndpoints.sizes, async (request) =>
-    ok(await request.api.dataSizes.of(holdingsOf(scene(request)))),
+    ok([...(await request.api.dataSizes.of(holdingsOf(scene(request)))), ...folderSizes(request)]),
   ),
   route(inventoryEndpoints.spread, async (request) => ok(await spreadOf(request))),
 ];
@@ -33,4 +38,15 @@ async function list(request: ApiRequest, apps: readonly App[]): Promise<Reply<re
 
 function scene(request: ApiRequest): Scene {
   return sceneOf(request.view(), request.peers(), serversOf(request), Date.now());
+}
+
+/** Measuring a host folder would wake its disk. */
+function folderSizes(request: ApiRequest): readonly DataSizeResource[] {
+  const view = request.view();
+  return [...view.folders.keys()].flatMap((name) => {
+    const { apps, last_backup: last } = folderResource(view, [], name);
+    return last == null
+      ? []
+      : apps.map(({ id }) => ({ id: `${id}/${name}`, bytes: last.bytes, of: 'backup' }) as const);
+  });
 }

@@ -12,7 +12,7 @@ import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { peerNamed } from './backup-schedules.ts';
-import { chooseBackups, restoreFolder } from './folder-backups.ts';
+import { chooseBackups, restoreFolder, showProgress } from './folder-backups.ts';
 
 /** How long a response waits for the hosts to report a new folder. */
 const SETTLE_MS = 10_000;
@@ -26,6 +26,7 @@ export const folderRoutes = [
   route(folderEndpoints.add, add),
   route(folderEndpoints.update, chooseBackups),
   route(folderEndpoints.restore, restoreFolder),
+  route(folderEndpoints.progress, showProgress),
   route(folderEndpoints.remove, (request) => remove(request, null)),
   route(folderEndpoints.removeHost, (request) => remove(request, peerNamed(request, request.param('peer')))),
 ];

@@ -1,5 +1,5 @@
 import type { FolderResource } from '../../../src/api/data/folder.ts';
-import { restoreSummary } from '../../../src/api/data/folder-words.ts';
+import { restoreProgress, restoreSummary } from '../../../src/api/data/folder-words.ts';
 import { stateText } from '../../../src/lib/reports/folder-state.ts';
 import type { Context } from '../line/context.ts';
 import type { Screen } from '../print/screen.ts';
@@ -17,6 +17,7 @@ type RestoreFlags = Readonly<Record<'overwrite' | 'reset' | 'deleted', boolean>>
 
 /** The hosts may have to wake their disks. */
 const CHECK_MS = 90_000;
+const PROGRESS_MS = 2_000;
 
 export async function addFolder(
   { api, screen }: Pick<Context, 'api' | 'screen'>,
@@ -63,14 +64,21 @@ export async function restoreFolder(
       flags.confirm,
       `This replaces the files in ${path} of the host folder ${folder} with those of backup ${backup}. Kith keeps no copy of the present ones.`,
     );
+  const url = `/kith/folders/${encodeURIComponent(folder)}/restore` as const;
   const done = await screen.progress(
     `Restoring ${path === undefined ? '' : `${path} in `}the host folder ${folder}`,
-    () =>
-      api.post(
-        `/kith/folders/${encodeURIComponent(folder)}/restore`,
-        { backup, path, overwrite },
-        { timeoutMs: COPY_MS },
-      ),
+    async (update) => {
+      const over = { isOver: false };
+      const show = async (): Promise<void> => {
+        const progress = await api.get(url, { timeoutMs: PROGRESS_MS });
+        if (progress.running && !over.isOver) update(restoreProgress(progress, formatBytes));
+      };
+      // The restore itself reports a host that does not answer.
+      using _ = setInterval(() => void show().catch(() => undefined), PROGRESS_MS);
+      return await api
+        .post(url, { backup, path, overwrite }, { timeoutMs: COPY_MS })
+        .finally(() => (over.isOver = true));
+    },
   );
   for (const warning of done.warnings) screen.warn(warning);
   if (screen.isJson) return screen.json(done);

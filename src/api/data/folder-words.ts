@@ -1,4 +1,5 @@
-import type { FolderRestoreResource } from './folder.ts';
+import { withTimeLeft } from '../../lib/text/time-left.ts';
+import type { FolderProgressResource, FolderRestoreResource } from './folder.ts';
 
 /** The CLI and the dashboard describe a restore in the same words. */
 export function restoreSummary(
@@ -8,4 +9,13 @@ export function restoreSummary(
   if (added + replaced === 0) return `No file was added on ${peer.name}.`;
   const files = `${added} missing ${added === 1 ? 'file' : 'files'}`;
   return `Added ${files}${replaced > 0 ? ` and replaced ${replaced}` : ''} on ${peer.name} (${formatBytes(bytes)}).`;
+}
+
+export function restoreProgress(
+  { done_bytes: done, total_bytes: total, seconds_left: seconds }: FolderProgressResource,
+  formatBytes: (bytes: number) => string,
+): string {
+  return total === null
+    ? 'looking for files'
+    : `${formatBytes(done)} of ${formatBytes(total)}${withTimeLeft(seconds)}`;
 }

@@ -28,6 +28,14 @@ export type FolderResource = {
   readonly warnings?: readonly string[];
 };
 
+/** How far the restore of a host folder has come. `total_bytes` is null while it looks for the missing files. */
+export type FolderProgressResource = {
+  readonly running: boolean;
+  readonly done_bytes: number;
+  readonly total_bytes: number | null;
+  readonly seconds_left: number | null;
+};
+
 /** What a restore did in a host folder. */
 export type FolderRestoreResource = {
   /** The host that wrote the files. */

@@ -2,7 +2,12 @@ import { z } from 'zod';
 import { FOLDER_NAME_PATTERN } from '../../ledger/folders/folder-types.ts';
 import { isPlainPath } from '../../lib/limits/mount-paths.ts';
 import { del, get, json, patch, post } from '../endpoint.ts';
-import type { FolderCheckResource, FolderResource, FolderRestoreResource } from '../data/folder.ts';
+import type {
+  FolderCheckResource,
+  FolderProgressResource,
+  FolderResource,
+  FolderRestoreResource,
+} from '../data/folder.ts';
 import { label } from '../fields.ts';
 import { volumePathShape } from './backups.ts';
 
@@ -50,6 +55,11 @@ export const folderEndpoints = {
     }),
     status: 200,
     result: json<FolderRestoreResource>(),
+  }),
+  progress: get('/kith/folders/:folder/restore', {
+    title: 'Show how far the restore of a host folder has come',
+    needs: 'admin',
+    result: json<FolderProgressResource>(),
   }),
   remove: del('/kith/folders/:folder', {
     title: 'Forget a host folder',

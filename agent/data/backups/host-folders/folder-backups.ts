@@ -16,6 +16,7 @@ import type {
 } from '../../../../src/interfaces/folder-backups.ts';
 import type { BackupSchedule, FolderSnapshot } from '../../../../src/ledger/backups/backup-types.ts';
 import { folderBackups } from '../../../../src/ledger/backups/folder-backups.ts';
+import type { Progress } from '../../../../src/lib/text/time-left.ts';
 import { askPeer } from '../../../lib/peer-service/ask.ts';
 import { serve } from '../../../lib/peer-service/serve.ts';
 import { within } from '../../../lib/waiting/within.ts';
@@ -30,6 +31,7 @@ import {
   type FolderReading,
   type FolderRequest,
   folderService,
+  progressReply,
   type ReadOrder,
   readingReply,
   restoreReply,
@@ -49,7 +51,7 @@ export class AgentFolderBackups implements FolderBackups {
   readonly #parts: BackupParts;
   readonly #running: RunningBackups;
   /** The folders that this host is restoring. */
-  readonly #restoring = new Set<string>();
+  readonly #restoring = new Map<string, () => Progress>();
 
   constructor(parts: BackupParts, running: RunningBackups) {
     this.#parts = parts;
@@ -77,6 +79,10 @@ export class AgentFolderBackups implements FolderBackups {
 
   async restore(peer: PeerId, restore: FolderRestore): Promise<RestoredFiles> {
     return restoreReply.parse(await this.#ask(peer, { do: 'restore', ...restore }, RESTIC_MS));
+  }
+
+  async progress(peer: PeerId, name: string): Promise<Progress | null> {
+    return progressReply.parse(await this.#ask(peer, { do: 'progress', name }, ANSWER_MS));
   }
 
   /** The snapshots for one backup of the cluster. A folder that fails leaves the rest of that backup intact. */
@@ -134,6 +140,7 @@ export class AgentFolderBackups implements FolderBackups {
   async #answer(asked: FolderRequest): Promise<unknown> {
     const parts = this.#parts;
     const { localPeer } = parts;
+    if (asked.do === 'progress') return this.#restoring.get(asked.name)?.() ?? null;
     if (asked.do === 'read') {
       const repository = await this.#arrived(() => {
         const schedule = localPeer.view().backups.schedules.get(asked.schedule);
@@ -155,9 +162,16 @@ export class AgentFolderBackups implements FolderBackups {
       ),
     );
     this.#mustBeAtRest(asked.name);
-    this.#restoring.add(asked.name);
+    const began = performance.now();
+    const report = (doneBytes: number, totalBytes: number | null): void =>
+      void this.#restoring.set(asked.name, () => ({
+        doneBytes,
+        totalBytes,
+        elapsedMs: performance.now() - began,
+      }));
+    report(0, null);
     try {
-      return await restoreFolder(this.#parts, backup, asked);
+      return await restoreFolder(this.#parts, backup, asked, report);
     } finally {
       this.#restoring.delete(asked.name);
     }

@@ -8,6 +8,7 @@ import { LOOK_UP_PATHS_MAX } from '../browsing/file-service.ts';
 const name = z.string();
 const request = z.discriminatedUnion('do', [
   z.object({ do: z.literal('check'), name }),
+  z.object({ do: z.literal('progress'), name }),
   z.object({ do: z.literal('lookUp'), name, paths: z.array(rawPathShape).max(LOOK_UP_PATHS_MAX) }),
   z.object({
     do: z.literal('read'),
@@ -47,3 +48,7 @@ export const restoreReply = z.object({
   firstBlocked: z.string().nullable(),
   warnings: z.array(z.string()),
 });
+
+export const progressReply = z
+  .object({ doneBytes: z.number(), totalBytes: z.number().nullable(), elapsedMs: z.number() })
+  .nullable();

@@ -20,13 +20,19 @@ export async function addLargeFile(
   path: string,
   calls: FileCalls,
   order: AddOrder,
+  onBytes: (bytes: number) => void,
 ): Promise<AddedFiles> {
   const { repository, id, folder } = locateSnapshot(backup);
   await stageModel(parts, backup, path, order.staged);
   const [feed, over] = [randomUUID(), new AbortController()];
   const adding = calls.addFiles({ ...order, feed }).finally(() => over.abort());
+  let sentBytes = 0;
   const output = new Writable({
-    write: (chunk: Buffer, _encoding, done) => void calls.feedFile(feed, chunk).then(() => done(), done),
+    write(chunk: Buffer, _encoding, done): void {
+      sentBytes += chunk.length;
+      onBytes(sentBytes);
+      calls.feedFile(feed, chunk).then(() => done(), done);
+    },
   }).on('error', () => undefined);
   const sending = withRestic(
     parts,

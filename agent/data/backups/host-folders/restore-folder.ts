@@ -38,14 +38,17 @@ const BATCH_BYTES_MAX = 8 * 1024 ** 3;
 const RESERVE_BYTES = UNPACK_RESERVE_MIB * 1024 ** 2;
 const LINES_AT_ONCE = 1_000;
 
+type Report = (doneBytes: number, totalBytes: number) => void;
+
 export async function restoreFolder(
   parts: BackupParts,
   backup: FolderBackup,
   asked: FolderRestore,
+  report: Report,
 ): Promise<RestoredFiles> {
   const folder = await reachFolder(parts, asked.name);
   return await whileMounted(parts, folder, (lost) =>
-    restore({ ...parts, closing: AbortSignal.any([parts.closing, lost]) }, backup, folder, asked),
+    restore({ ...parts, closing: AbortSignal.any([parts.closing, lost]) }, backup, folder, asked, report),
   ).catch((error: unknown) => Promise.reject(folderFailure(parts, asked.name, folder.root, error)));
 }
 
@@ -54,6 +57,7 @@ async function restore(
   backup: FolderBackup,
   folder: ReachedFolder,
   { path, overwrites }: FolderRestore,
+  report: Report,
 ): Promise<RestoredFiles> {
   const { root, calls } = folder;
   await using notes = await parts.volumes.restores.scratch();
@@ -64,18 +68,22 @@ async function restore(
   const batches = await calls.planRestore({ root, listing, path, overwrites, batchBytesMax });
   if (!overwrites) await mustFit(parts, folder, batches);
   const overwrite = overwrites && path !== null ? rawOf(path) : null;
+  const totalBytes = sumOf(batches);
   let done = NOTHING_ADDED;
   for (const { paths, bytes } of batches) {
+    const earlierBytes = done.bytes;
+    const onBytes = (fetched: number): void => report(earlierBytes + Math.min(fetched, bytes), totalBytes);
+    onBytes(0);
     await using staged = await parts.volumes.restores.scratch();
     const order = { staged: staged.path, root, overwrite };
     // Only a pattern can name a file whose name is not UTF-8.
     const large = bytes > batchBytesMax ? paths.find((each) => !each.includes('\uFFFD')) : undefined;
     if (large === undefined)
-      await restoreSnapshot(parts, backup, { into: staged.path, path: null, only: paths });
+      await restoreSnapshot(parts, backup, { into: staged.path, path: null, only: paths, onBytes });
     // The files would otherwise go into a bare mount point.
     await mustBeMounted(parts, folder);
     const adding =
-      large === undefined ? calls.addFiles(order) : addLargeFile(parts, backup, large, calls, order);
+      large === undefined ? calls.addFiles(order) : addLargeFile(parts, backup, large, calls, order, onBytes);
     done = addedTogether(done, await adding);
   }
   return { ...done, warnings: [...warningsOf(parts, done)] };
