@@ -1,3 +1,4 @@
+import { awaitsPoint } from '../../../src/data/backups/restic-rules.ts';
 import { expiredOfSchedule } from '../../../src/data/backups/retention.ts';
 import { explain } from '../../../src/errors.ts';
 import type { BackupSchedule } from '../../../src/ledger/backups/backup-types.ts';
@@ -57,6 +58,7 @@ export async function tidyRepository(
     await removeUnrecorded(parts, name, files);
     // After a crash, the newest archive of the cluster may name snapshots that the ledger lacks.
     if (hasFile || isGivenUp) await removeUnrecorded(parts, name, files, pendingNotes(name));
+    if (hasFile && awaitsPoint(parts.localPeer.view(), name, Date.now())) return;
     if (hasFile && !keepsSent) await keepUp(parts, schedule, repository, signal);
     else if (isGivenUp) await freeSpace(parts, repository);
     parts.setbacks.succeeded(work);

@@ -2,12 +2,15 @@ import { PROVIDER_VAR, serverVolume } from '../../lib/databases/servers.ts';
 import { activeBackupSchedules } from '../../ledger/backups/backup-duties.ts';
 import type { BackupRun, BackupSchedule } from '../../ledger/backups/backup-types.ts';
 import { allSnapshots, fileOfSnapshot, repositoryOfFile } from '../../ledger/backups/snapshots.ts';
+import { runningJob } from '../../ledger/restore-points/points.ts';
 import type { View } from '../../ledger/view.ts';
 import { type AppVolume, isAmong, volumesOfSchedule } from './obstacles.ts';
 import { isOfficeTarget } from '../../ledger/backups/backup-sites.ts';
 
 /** A little under a week, so that the check keeps its weekday. */
 const CHECK_EVERY_MS = 6.5 * 24 * 3_600_000;
+/** A job that takes longer is stuck, and must not hold up prunes for ever. */
+const POINT_MS = 12 * 3_600_000;
 /** Downloads from a bucket cost money, so a check reads a part of about this size. */
 const PART_BYTES = 2 * 1024 ** 3;
 /** Even the largest repository is read once a year. */
@@ -31,6 +34,16 @@ export function isRepositoryInUse(view: View, name: string): boolean {
     snapshotsIn(view, name).length > 0 ||
     activeBackupSchedules(view).some(({ repository }) => repository === name)
   );
+}
+
+/** Whether an app may soon be stopped for its second snapshot in the repository. The lock of a prune would keep it stopped. */
+export function awaitsPoint(view: View, repository: string, now: number): boolean {
+  return snapshotsIn(view, repository).some(({ schedule, point, at }) => {
+    const subject = view.backups.schedules.get(schedule)?.subject;
+    const app = subject?.type === 'volume' ? view.apps.get(subject.app) : undefined;
+    const isRecent = point !== undefined && Math.abs(now - at) < POINT_MS;
+    return isRecent && app !== undefined && runningJob(app)?.number === point;
+  });
 }
 
 /** `subset` is the part to read, such as `2/5`, or null if no check is due. A part that failed is read again. */

@@ -13,7 +13,7 @@ import type { View } from '../../ledger/view.ts';
 import { failsOver, mirrorOf, writerOf } from '../../ledger/volumes/holders.ts';
 import { sharesFrom, usersOf } from '../../ledger/volumes/shares.ts';
 import { tiedVolumes, type OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
-import { diskTrouble, volumeRoomMiB } from '../../lib/limits/disk-need.ts';
+import { diskTrouble } from '../../lib/limits/disk-need.ts';
 import { runsStack } from '../../stacks.ts';
 import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
@@ -21,6 +21,7 @@ import { slugOn } from '../../ledger/releases/variants.ts';
 import { bestFirst, nearTo } from '../../hosts/nearness/best-first.ts';
 import { placesOf } from '../../hosts/nearness/places.ts';
 import { copyRoomMiB, GROWTH, keepsReserve } from '../../lib/limits/disk-reserve.ts';
+import { usedOnVolumesDisk } from '../../lib/limits/size-guesses.ts';
 
 type Peers = readonly PeerStatus[];
 type User = { readonly app: App; readonly type: ProcessType };
@@ -99,7 +100,10 @@ export function drainTarget(view: View, peers: Peers, owned: OwnedVolume): PeerI
 export function hasRoomFor(peers: Peers, owned: Pick<OwnedVolume, 'volume'>, peer: PeerId): boolean {
   const { volume } = owned;
   const host = liveFacts(peers, peer);
-  const bytes = liveFacts(peers, writerOf(volume))?.mirrors?.[volume.id]?.neededBytes;
+  const { mirrors, disk } = liveFacts(peers, writerOf(volume)) ?? {};
+  const fed = mirrors?.[volume.id];
+  // A writer with a mirror measures a volume that is away. Until then, it may be all that its disk holds.
+  const bytes = fed?.neededBytes ?? (fed && disk && usedOnVolumesDisk(disk));
   const hasMirror = host?.mirrors?.[volume.id] !== undefined;
   return !hasRefused(host, owned) && keepsReserve(host?.disk, hasMirror ? 0 : bytes);
 }
@@ -132,9 +136,8 @@ function withRoom(hosts: readonly PeerFacts[], peers: Peers, owned: OwnedVolume)
   const { volume } = owned;
   const { mirrors, disk } = liveFacts(peers, writerOf(volume)) ?? {};
   const measured = mirrors?.[volume.id]?.neededBytes;
-  const usedMiB =
-    disk === undefined ? Infinity : (disk.volumesTotalMiB ?? disk.totalMiB) - volumeRoomMiB(disk);
-  const bytes = measured === undefined ? usedMiB * 1024 ** 2 : GROWTH * measured;
+  const bytesMax = disk === undefined ? Infinity : usedOnVolumesDisk(disk);
+  const bytes = measured === undefined ? bytesMax : GROWTH * measured;
   return hosts.filter((host) => {
     if (host.peer === volume.mirror?.peer) return true;
     if (host.peer === mirrorOf(volume)?.peer) return !hasRefused(host, owned);

@@ -66,7 +66,6 @@ async function host(stored: number[], runs: BackupRun[], schedules = [SCHEDULE])
   const [view, command, notes] = [{ ...stage.ledger.view, backups }, vi.fn(), new Map<string, number[]>()];
   const resticWorkspace = {
     claim: () => null,
-    heldSnapshots: new Set(),
     isShared: () => false,
     noted: async (name: string) => (notes.get(name) ?? []).map((serial) => `snapshots/${snapshot(serial)}`),
     dropNote: async () => {},

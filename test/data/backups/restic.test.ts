@@ -9,7 +9,7 @@ import { DirectoryStorage } from '../../../agent/data/backups/directory-storage.
 import { StoredRepository } from '../../../agent/data/backups/restic/repository-files.ts';
 import { contentOf, gather } from '../../../agent/data/backups/restic/file-content.ts';
 import { startRestServer } from '../../../agent/data/backups/restic/rest-server.ts';
-import { nextCheck } from '../../../src/data/backups/restic-rules.ts';
+import { awaitsPoint, nextCheck } from '../../../src/data/backups/restic-rules.ts';
 import type { BackupRun } from '../../../src/ledger/backups/backup-types.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
 
@@ -95,4 +95,19 @@ test.each([
   const checks = new Map([['s', { schedule: 's', repository: 'r', at: 0, passed, error }]]);
   const backups = { checks, runs: [run], schedules: new Map() };
   expect(nextCheck({ backups }, 's', 'r', days * DAY_MS).subset).toBe(subset);
+});
+
+test.each([
+  ['waits while the job of a fresh restore point runs', 4, 0, true],
+  ['does not wait for another job', 5, 0, false],
+  ['does not wait for a job that is stuck', 4, DAY_MS, false],
+])('a prune %s', (_name, number, now, isAwaited) => {
+  const view = {
+    apps: new Map([['a', { restorePoints: { job: { number, stage: 'saving' } } }]]),
+    backups: {
+      runs: [{ schedule: 's', point: 4, at: 0, file: { name: 'r', restic: {} } }],
+      schedules: new Map([['s', { subject: { type: 'volume', app: 'a' } }]]),
+    },
+  };
+  expect(awaitsPoint(view as never, 'r', now)).toBe(isAwaited);
 });

@@ -48,7 +48,7 @@ type Parts = BackupParts & {
 /** The attempts at one snapshot. Each is the parent of the next, so a repeat reads only what has changed since. */
 export class SnapshotSeries implements AsyncDisposable {
   readonly #parts: Parts;
-  readonly #written: string[] = [];
+  readonly #written: BlobId[] = [];
   #parent: Parent | null;
   #kept: BlobId | null = null;
 
@@ -99,8 +99,7 @@ export class SnapshotSeries implements AsyncDisposable {
           if (!file.startsWith('snapshots/')) return beforeWrite(file, bytes);
           // Old versions print only the start of the id.
           seen.id = basename(file) as BlobId;
-          this.#written.push(file);
-          resticWorkspace.heldSnapshots.add(file);
+          this.#written.push(seen.id);
           return beforeWrite(file, bytes);
         },
         onLine(line) {
@@ -130,11 +129,10 @@ export class SnapshotSeries implements AsyncDisposable {
 
   /** Removes the other snapshots. If that fails, the next backup does. */
   async [Symbol.asyncDispose](): Promise<void> {
-    const { restic, resticWorkspace, repository } = this.#parts;
-    const spoiled = this.#written.filter((file) => basename(file) !== this.#kept);
-    for (const file of spoiled) resticWorkspace.heldSnapshots.delete(file);
-    if (spoiled.length > 0)
-      await removeUnrecorded(this.#parts, repository, restic.files).catch(() => undefined);
-    for (const file of this.#written) resticWorkspace.heldSnapshots.delete(file);
+    const { restic, repository } = this.#parts;
+    if (this.#written.every((id) => id === this.#kept)) return;
+    await removeUnrecorded(this.#parts, repository, restic.files, repository, this.#kept).catch(
+      () => undefined,
+    );
   }
 }

@@ -29,6 +29,7 @@ export async function removeUnrecorded(
   name: string,
   files: RepositoryFiles,
   notes: string = name,
+  spared: string | null = null,
 ): Promise<void> {
   const noted = await resticWorkspace.noted(notes, 'snapshots');
   if (resticWorkspace.isShared(name)) return;
@@ -36,7 +37,7 @@ export async function removeUnrecorded(
     snapshotsIn(localPeer.view(), name).map(({ file }) => `snapshots/${file?.sha256}`),
   );
   for (const file of noted) {
-    if (resticWorkspace.heldSnapshots.has(file)) continue;
+    if (file === `snapshots/${spared}`) continue;
     if (!recorded.has(file)) await files.remove(file);
     await resticWorkspace.dropNote(notes, file);
   }

@@ -20,8 +20,6 @@ export class ResticWorkspace {
   readonly temporary: string;
   /** The locks of running commands. */
   readonly heldLocks = new Set<string>();
-  /** The snapshots that a running backup still needs, although nothing records them yet. */
-  readonly heldSnapshots = new Set<string>();
   readonly #notes: string;
   readonly #turns = new Semaphore(1);
   /** The change times of cached files that were found intact. */
