@@ -91,7 +91,7 @@ test.each([
   ['starts over after the last part', 3, null, 7, '1/3'],
   ['repeats a failed part at once', 1, 'damaged', 0, '2/3'],
 ])('the check of a repository %s', (_name, passed, error, days, subset) => {
-  const run = { file: { name: 'r', bytes: 5 * 1024 ** 3, restic: {} } } as BackupRun;
+  const run = { schedule: 's', file: { name: 'r', bytes: 5 * 1024 ** 3, restic: {} } } as BackupRun;
   const checks = new Map([['s', { schedule: 's', repository: 'r', at: 0, passed, error }]]);
   const backups = { checks, runs: [run], schedules: new Map() };
   expect(nextCheck({ backups }, 's', 'r', days * DAY_MS).subset).toBe(subset);
