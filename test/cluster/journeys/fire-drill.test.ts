@@ -80,14 +80,15 @@ async function addPhoto(name: string): Promise<void> {
 
 /**
  * Acts as an app, at exact points of the next backup. An upload arrives while restic reads the first instant. It is
- * deleted once the database is packed, when the agent asks for restic's version ahead of the second instant.
+ * deleted once the database is saved, when the agent asks for restic's version ahead of the second instant.
  */
 function uploadBetweenReadings(): void {
   const script = `#!/bin/sh
 inbox='${folderOn(ash)}/inbox'
 case "$*" in
   backup*./tree*) mkdir '${programs}/once' 2>/dev/null && mkdir "$inbox" && echo fox >"$inbox/fox.jpg" ;;
-  version) [ -n "$(ls '${ash.dir}/sending' 2>/dev/null)" ] && rm -rf "$inbox" ;;
+  backup*--stdin*) touch '${programs}/rows' ;;
+  version) [ -e '${programs}/rows' ] && rm -rf "$inbox" ;;
 esac
 PATH='${process.env['PATH']}' exec restic "$@"
 `;
