@@ -17,7 +17,7 @@ import { clusterWithApp, deploy, type TestPeer } from '../ledger/builders.ts';
 import { peerFacts } from '../dynos/placement/builders.ts';
 import { describeAnswer, QUESTIONS } from '../../src/api/inventory/describe-data.ts';
 import { describeLoss } from '../../src/api/survival/describe-loss.ts';
-import { uncopiedProblems } from '../../src/monitoring/problems/checks/volumes.ts';
+import { partialTargetProblems, uncopiedProblems } from '../../src/monitoring/problems/checks/volumes.ts';
 
 /** An app with one volume, by default on ash and without any copy. */
 type Item = {
@@ -158,6 +158,17 @@ test.each<[string, Item, string, boolean]>([
   expect(backupStep(inFolder('pi'), item) === undefined).toBe(isCovered);
 });
 
+test('the doctor names a target that gets no backup of the cluster, with the command that adds one', () => {
+  const found = (item: Item) => [...partialTargetProblems(surveyOf([item], {}, ['ash']).view)];
+  expect(found(inFolder('ash'))).toMatchObject([
+    {
+      severity: 'warning',
+      hint: expect.stringMatching(/`kith backups:schedule cluster --to ash:\S+ --without \S+\/\S+`/),
+    },
+  ]);
+  expect(found(onMedium('disk'))).toEqual([]);
+});
+
 const onMedium = (medium: string, run: object = {}): Item => ({
   ...inFolder('ash'),
   schedule: OF_CLUSTER,
@@ -168,7 +179,8 @@ test.each<[string, Item, string, string]>([
   ['a NAS', onMedium('share'), 'info good info', ''],
   ['a USB disk', onMedium('disk'), 'info good info', ''],
   ['a mount of unknown disks', onMedium('mount'), 'info good info', ''],
-  ['a bucket', inBucket('cloud.test'), 'info good good', ''],
+  ['a bucket', { ...inBucket('cloud.test'), schedule: OF_CLUSTER }, 'info good good', ''],
+  ['a bucket that has only the volume', inBucket('cloud.test'), 'warning good good', ''],
   ['an overdue backup', onMedium('share', { at: NOW - 2 * DAY_MS }), 'warning warning error', ''],
   ['no backup', {}, 'error error error', 'warning .*backups:schedule cluster.*'],
   ['a folder on its disk', onMedium('same-disk'), 'error good error', 'warning .*same disk.*'],

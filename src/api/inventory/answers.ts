@@ -16,6 +16,7 @@ import type { HeldCopy, Holding } from './holdings.ts';
 import type { SurvivalAnswer } from './inventory-types.ts';
 import { hostnamesOf, type Networks } from './target-networks.ts';
 import { isApartFromHost, mediumOfCopy } from '../../ledger/backups/media.ts';
+import { hasClusterBackup } from '../../ledger/backups/partial-targets.ts';
 
 export type Survey = Scene & {
   readonly networks: Networks;
@@ -27,6 +28,12 @@ export type Survey = Scene & {
 type Judgement = readonly [verdict: SurvivalAnswer['verdict'], remark?: string, isEnough?: boolean] | null;
 
 const FOREIGN: SurvivalAnswer = { verdict: 'unknown', text: 'Kith does not run its server' };
+
+/** The apps and keys die with the only host. */
+const ONLY_DATA: Judgement = [
+  'partly',
+  'but without a backup of the cluster there, you would have to set the app up again',
+];
 
 /** For a directory on the data's own host. */
 const BY_MEDIUM: Readonly<Record<Medium, Judgement>> = {
@@ -45,6 +52,12 @@ export function afterDeadHost(survey: Survey, holding: Holding): SurvivalAnswer 
   return best(survey, holding, `no complete copy outside ${host}`, (copy) => {
     const { kind, peer, location } = copy;
     const medium = mediumOfCopy(copy);
+    if (
+      survey.hosts === 1 &&
+      (peer === null || isApartFromHost(medium)) &&
+      !hasClusterBackup(survey.view, location)
+    )
+      return ONLY_DATA;
     if (peer === writer && medium !== undefined) return BY_MEDIUM[medium];
     if (peer === writer)
       return location.type === 'directory' ? ['unknown', 'which helps only if that is another disk'] : null;

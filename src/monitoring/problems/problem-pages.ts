@@ -18,6 +18,7 @@ export const PROBLEM_PAGES: Readonly<Record<ProblemId, string>> = {
   app_url_outdated: 'docs/deploys/catalogue.md#the-programs-address',
   backup_check_failed: 'docs/data/test-restores.md#checks-of-restics-repository',
   backup_failed: 'docs/data/backups.md#when-a-backup-fails',
+  backup_lacks_cluster: 'docs/trouble/lost-cluster.md',
   backup_proof_failed: 'docs/data/test-restores.md#results',
   backup_site_failing: 'docs/sites/backups.md#slow-links-and-outages',
   backup_site_full: 'docs/sites/backups.md#space',

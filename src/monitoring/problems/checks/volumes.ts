@@ -40,6 +40,9 @@ import { awaitedSchedule, isDispensable } from '../../../api/inventory/uncovered
 import type { Scene } from '../../../api/survival/app-losses.ts';
 import { diesWithHost, mediumOfCopy } from '../../../ledger/backups/media.ts';
 import type { LoneBackup } from '../kinds/volumes.ts';
+import { isAmong } from '../../../data/backups/obstacles.ts';
+import { partialTargets } from '../../../ledger/backups/partial-targets.ts';
+import { shellQuote } from '../../../lib/text/shell-quote.ts';
 
 /** A server that no provider uses after this time may hold data from elsewhere. */
 const SETUP_MS = 30 * 60_000;
@@ -217,10 +220,31 @@ export function* backupProblems(
     if (damage !== null) yield problem('backup_check_failed', { ...given, why: damage });
     if (last?.file?.isVersioned === true) yield problem('bucket_versioned', given);
   }
+  yield* partialTargetProblems(view);
   yield* proofProblems(view);
   for (const [id, { problem: why }] of view.histories)
     if (why !== null && keepsHistory(view, id))
       yield problem('history_incomplete', { app: view.apps.get(id)?.name ?? id, id, why });
+}
+
+/** The command leaves out the volumes that the user already sends there, which would otherwise be stored twice. */
+export function* partialTargetProblems(view: View): Generator<Problem> {
+  const hasOther = activeBackupSchedules(view).some(
+    ({ subject, target }) => subject.type === 'cluster' && target.type !== 'peer',
+  );
+  for (const partial of isRehearsal(view) ? [] : partialTargets(view)) {
+    const target = backupTargetText(view, partial.target);
+    const without = ownedVolumes(view)
+      .filter((owned) =>
+        partial.schedules.some(
+          ({ subject, isInherited }) =>
+            subject.type === 'volume' && isInherited !== true && isAmong(owned, [subject]),
+        ),
+      )
+      .map(({ app, volume }) => ` --without ${app.name}/${volume.name}`);
+    const command = `kith backups:schedule cluster --to ${shellQuote(target)}${without.join('')}`;
+    yield problem('backup_lacks_cluster', { target, command, hasOther });
+  }
 }
 
 /** The volumes whose data a backup reads. */

@@ -79,6 +79,15 @@ export const VOLUME_KINDS = {
       hint,
     }),
   },
+  backup_lacks_cluster: {
+    subject: 'cluster',
+    severity: 'warning',
+    describe: ({ target, command, hasOther }: Given<'target' | 'command', { hasOther: boolean }>) => ({
+      ...(hasOther && { severity: 'info' }),
+      what: `${target} gets no backup of the cluster, so a new host could not restore your apps from it`,
+      hint: `Add the apps, their settings and the keys with \`${command}\``,
+    }),
+  },
   volume_no_copy: {
     subject: 'app',
     severity: 'warning',
