@@ -41,7 +41,7 @@ test('docs/internals/deletions.md lists each file that deletes data', () => {
     [
       'agent/data/backups/{wal-history/store-keeper,restic/{backup-paths,rest-server,restic}}.ts',
       'agent/{hosts/blobs/blob-store,monitoring/logs/{spool,files/app-files}}.ts',
-      'agent/data/backups/{copies/{read,unpack}-copy,restic/{restore-snapshot,workspace},temporary-blob}.ts',
+      'agent/data/backups/{copies/{read,unpack}-copy,restic/{continue-restore,restore-snapshot,workspace},temporary-blob}.ts',
       'agent/{deploys/git/{commit-reader,remote-repositories},data/volumes/{swap-record,volume-copying}}.ts',
       'agent/data/databases/{server-dyno.sh,postgres/foreign/*}',
       'agent/data/live-copy-engine/{mirror-engine,seed-files,files/{index-database,source-files,spool}}.ts',
@@ -57,7 +57,7 @@ test('docs/internals/deletions.md lists each file that deletes data', () => {
 /** The files that may rename without outside/replace.ts, by reason. */
 const RAW_RENAMES = {
   'arranges a work folder or a download, which is made again after a crash': [
-    'agent/data/backups/{cluster/deleted-files,copies/unpack-copy,restic/restore-snapshot}.ts',
+    'agent/data/backups/{cluster/deleted-files,copies/unpack-copy,restic/{continue-restore,restore-snapshot}}.ts',
     'agent/deploys/builds/{app-tree,layout/place-app}.ts',
     'agent/data/volume-snapshots/{file-copier,new-files,private-tree}.ts',
     'cli/lib/{deploys/push/unpack,hosts/upgrade/kith-package}.ts',

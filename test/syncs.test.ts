@@ -46,6 +46,8 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'cli/lib/heroku/preload-env.ts': 'replaceFileSync',
     'agent/data/backups/host-folders/add-files.ts': 'into.sync; await file.sync',
     'agent/data/backups/host-folders/folder-backups.ts': 'await resticWorkspace.note',
+    'agent/data/backups/restic/continue-restore.ts':
+      'await replaceFile; await replaceFile; await syncFileSystem; await replaceFile',
     'agent/data/backups/restic/restic.ts': 'workspace.note; await workspace.note',
     'agent/network/router/stops/order-files.ts': 'return replaceFile; await syncFolder',
     'agent/hosts/blobs/blob-download.ts': 'await blob.draft.commit',

@@ -47,6 +47,7 @@ const VOLUMES: Folder = {
   '.still': {},
   '.trash': {},
   '.unclear': {},
+  '.unfinished': {},
   [`${ID}.${'?'.repeat(16)}`]: 'data',
 };
 

@@ -4,7 +4,7 @@ import { orAbsent } from '../lib/api/or-absent.ts';
 import { ApiError, UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { COPY_MS, volumesPath } from '../lib/data/volumes.ts';
+import { COPY_MS, volumesPath, whileRestoring } from '../lib/data/volumes.ts';
 import { copyPath, type ListedCopy, PATH_FLAG, wrongCopy } from '../lib/data/copies.ts';
 import { restoreFolder } from '../lib/data/folders.ts';
 import { restoreTrashed } from '../lib/data/addon-trash.ts';
@@ -83,8 +83,8 @@ export default defineCommand({
       flags.confirm,
       describeRestore(what, backup.created_at ?? backup.id, path !== undefined),
     );
-    const { warnings = [] } = await screen.progress(`Restoring ${what}`, () =>
-      api.post(url, { into, reset, path }, { timeoutMs: COPY_MS }),
+    const { warnings = [] } = await screen.progress(`Restoring ${what}`, (update) =>
+      whileRestoring(api, app, update, () => api.post(url, { into, reset, path }, { timeoutMs: COPY_MS })),
     );
     for (const warning of warnings) screen.warn(warning);
     if (screen.isJson) screen.json(backup);

@@ -43,7 +43,7 @@ export default defineCommand({
     real: { kind: 'boolean', summary: 'replace the original cluster, even if one of its hosts answers' },
     partial: { kind: 'boolean', summary: 'use older backups of volumes that cannot be read' },
   },
-  details: `To restore only a file, run \`kith backups --find NAME\`. Restore the cluster on a new host while its agent is running. The agent must not have any apps or peers yet. It becomes the only host of the restored cluster. A directory, bucket or backup site gives the newest data in it. A file gives the data of its time, and the volumes that it lacks come from backups beside it. If the original cluster answers, the result is a rehearsal. Repeat the command to finish an interrupted restore. A damaged file or a wrong passphrase changes nothing. ${PASSPHRASE_HELP}`,
+  details: `To restore only a file, run \`kith backups --find NAME\`. Restore the cluster on a new host while its agent is running. The agent must not have any apps or peers yet. It becomes the only host of the restored cluster. A directory, bucket or backup site gives the newest data in it. A file gives the data of its time, and the volumes that it lacks come from backups beside it. If the original cluster answers, the result is a rehearsal. Small apps start first, and the command ends once all data is back. Repeat it to continue an interrupted restore. A wrong passphrase changes nothing. ${PASSPHRASE_HELP}`,
   examples: ['kith cluster:restore /mnt/nas/kith', 'kith cluster:restore home.tar.age --rehearsal'],
   async run(context) {
     const { api, screen, args, flags, world } = context;
@@ -63,7 +63,7 @@ export default defineCommand({
       });
     const patiently = { timeoutMs: COPY_MS };
     const finish = async (cluster: ClusterResource): Promise<RecoveryResource | null> =>
-      isOld ? null : await finishRestore(context, source.id, cluster);
+      isOld ? null : await finishRestore(context, { source: source.id, partial: flags.partial }, cluster);
     const begin = (): Promise<RecoveryResource> =>
       'target' in source
         ? api.post(
@@ -105,12 +105,12 @@ export default defineCommand({
 /** The agent restarts once more when Docker has imported the stack. @returns null if no such restore has begun */
 async function finishRestore(
   { api, world }: Pick<Context, 'api' | 'world'>,
-  source: string,
+  body: { readonly source: string; readonly partial: boolean },
   first: ClusterResource,
 ): Promise<RecoveryResource | null> {
   for (let cluster = first, restarts = 0; ; restarts += 1) {
     try {
-      return await orAbsent(api.post('/kith/cluster/restore/finish', { source }, { timeoutMs: COPY_MS }));
+      return await orAbsent(api.post('/kith/cluster/restore/finish', body, { timeoutMs: COPY_MS }));
     } catch (error) {
       const isRefusal = error instanceof ApiError && error.id !== ERROR_CODES.restarting.id;
       if (isRefusal || restarts === RESTARTS_MAX) throw error;

@@ -1,5 +1,5 @@
 import { describeHostRecovery } from '../../src/api/hosts/describe-removal.ts';
-import { COPY_MS } from '../lib/data/volumes.ts';
+import { COPY_MS, whileRestoring } from '../lib/data/volumes.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
@@ -20,8 +20,8 @@ export default defineCommand({
     await sayEvidence({ api, screen }, `/kith/peers/${id}/evidence?step=takeover`, name);
     for (const warning of warnings) screen.warn(warning);
     await confirm(world, name, flags.confirm, describeHostRecovery(name));
-    const recovery = await screen.progress(`Asking the copies to take over from ${name}`, () =>
-      api.post(path, consentOf(flags.force), { timeoutMs: COPY_MS }),
+    const recovery = await screen.progress(`Asking the copies to take over from ${name}`, (update) =>
+      whileRestoring(api, null, update, () => api.post(path, consentOf(flags.force), { timeoutMs: COPY_MS })),
     );
     const { notes, failures } = recovery;
     if (screen.isJson) screen.json(recovery);

@@ -3,6 +3,7 @@ import type { VolumeResource } from '../../src/api/data/volume.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatMount, formatShare, paintVolumeState, readShares, volumesPath } from '../lib/data/volumes.ts';
 import { describeLiveCopy } from '../../src/api/survival/describe-live-copy.ts';
+import { describeRestoreProgress } from '../../src/api/data/running-restore.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -37,6 +38,12 @@ export default defineCommand({
         ]),
       );
     }
+    const awaited = volumes.filter((volume) => volume.awaits_restore === true);
+    const restores = awaited.length === 0 ? [] : await api.get('/kith/running-restores');
+    if (awaited.length > 0)
+      screen.warn(
+        `⬢ ${app} starts once the restore of the cluster has brought back all its data. ${restores.length === 0 ? 'Nothing is being fetched now. See `kith doctor`' : `Now fetching ${restores.map(describeRestoreProgress).join('; ')}`}`,
+      );
     for (const { name, live_copy: copy } of volumes)
       if (copy?.problem != null) screen.warn(`Cannot copy ${name} now: ${copy.problem}`);
     for (const { name, peer, live_copy: copy } of volumes.filter(({ state }) => state === 'lost')) {

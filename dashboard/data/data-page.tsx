@@ -14,6 +14,7 @@ import { RestoreCluster } from './restore-cluster.tsx';
 import { Schedule } from './schedule.tsx';
 import { Schedules } from './schedules.tsx';
 import { ServerCard } from './servers.tsx';
+import { RunningRestores } from './running-restores.tsx';
 
 export function DataPage({ overview }: PageProps): VNode {
   const servers = (useResource('/kith/providers').data ?? []).flatMap(({ app, extra_servers: extras = [] }) =>
@@ -30,6 +31,7 @@ export function DataPage({ overview }: PageProps): VNode {
           </a>
         )}
       </div>
+      <RunningRestores />
       <Inventory />
       <HostFolders />
       {mayAdminister() && (

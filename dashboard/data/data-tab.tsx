@@ -4,10 +4,12 @@ import { Backups } from './backups.tsx';
 import { Databases } from './databases.tsx';
 import { Schedules } from './schedules.tsx';
 import { Volumes } from './volumes.tsx';
+import { RunningRestores } from './running-restores.tsx';
 
 export function DataTab({ app, overview }: TabProps): VNode {
   return (
     <>
+      <RunningRestores app={app.name} />
       <Databases app={app} />
       <Volumes app={app} overview={overview} />
       <Schedules app={app} />

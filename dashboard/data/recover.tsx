@@ -12,6 +12,7 @@ import { HostSelect } from './host-select.tsx';
 import { WHILE_COPYING } from './limits.ts';
 import { consentIn, EvidenceDialog } from '../hosts/evidence-dialog.tsx';
 import { formatMoment } from '../lib/format.ts';
+import { RunningRestores } from './running-restores.tsx';
 
 /** Both are names. */
 type Props = { readonly app: string; readonly volume: string };
@@ -69,6 +70,7 @@ function RecoverDialog({ app, volume, ...opened }: Props & Opened): VNode {
       <Select label="From" name="backup" options={sourcesOf(newest.data)} onChange={setBackup} />
       <Loaded from={preview}>{({ losses }) => <Warnings messages={[...warnings, ...losses]} />}</Loaded>
       {!isBegun && <HostSelect none="Let Kith choose" />}
+      <RunningRestores app={app} />
     </EvidenceDialog>
   );
 }

@@ -10,6 +10,7 @@ import { InputError } from '../parts/form.tsx';
 import { Notice } from '../parts/notice.tsx';
 import { WHILE_COPYING } from './limits.ts';
 import { formatMoment } from '../lib/format.ts';
+import { RunningRestores } from './running-restores.tsx';
 
 type Props = { readonly copy: CopyResource };
 
@@ -56,6 +57,7 @@ function Overwrite({ copy, ...opened }: Props & Opened): VNode {
       ) : (
         <Field label="Only this file or folder" name="path" placeholder="photos/2026" isOptional />
       )}
+      <RunningRestores app={app} />
     </Dialog>
   );
 }

@@ -109,5 +109,5 @@ export interface Backups {
   /** What the restore of a cluster is doing. Null if none is running. */
   restoreStep(): string | null;
   /** Waits until all data is loaded. Null unless this host has restored its cluster from that source. */
-  finishRestore(source: string): Promise<readonly string[] | null>;
+  finishRestore(source: string, isPartial?: boolean): Promise<readonly string[] | null>;
 }

@@ -35,6 +35,8 @@ export interface Volumes {
   status(ref: VolumeRef): Promise<VolumeStatus>;
   /** Whether the volume's folder is on its peer. Rejects if that peer is silent or older than format 20. */
   hasFiles(ref: VolumeRef): Promise<boolean>;
+  /** The restores on all peers that answer. */
+  runningRestores(): Promise<readonly RunningRestore[]>;
   /** Removes an archive of a volume from this peer's blobs, unless something else needs it. */
   drop(archive: BlobId): Promise<void>;
   /** The same on all live peers, after a deletion. Garbage collection serves those that do not answer. */
@@ -48,8 +50,31 @@ export type VolumeBackup = {
   readonly onlineMs?: number | undefined;
 };
 
-/** Writes files into an empty folder and syncs them to disk. `onBytes` receives the total so far. */
-export type FillFolder<Result = void> = (dir: string, onBytes: (bytes: number) => void) => Promise<Result>;
+/** Receives the total so far. `skippedBytes` of it are from an earlier attempt. */
+export type OnFilled = (
+  bytes: number,
+  extent?: { readonly totalBytes: number; readonly skippedBytes: number },
+) => void;
+
+/**
+ * Writes files into an empty folder and syncs them to disk.
+ * @param work a folder for notes on the same disk. If given, both are as the last attempt has left them
+ */
+export type FillFolder<Result = void> = (dir: string, onBytes: OnFilled, work?: string) => Promise<Result>;
+
+/** What a restore reads: a backup's short id, and its restic snapshot. A restore of the same snapshot continues an interrupted one. */
+export type Origin = { readonly backup: string | null; readonly snapshot: string | null };
+
+/** The new copy is named `copy`. Otherwise, repeats that read one snapshot and replace the same copy share a name. */
+export type Staging = Partial<Origin> & { readonly copy?: string; readonly replaces?: string };
+
+export type RunningRestore = {
+  readonly volume: VolumeId;
+  readonly backup: string | null;
+  readonly doneBytes: number;
+  readonly totalBytes: number | null;
+  readonly secondsLeft: number | null;
+};
 
 /** Moves staged paths into a volume while its dynos run. False if they must stop for that. */
 export type TryLive = (staged: string, paths: readonly string[]) => Promise<boolean>;
@@ -59,7 +84,7 @@ export type ScratchFolder = AsyncDisposable & { readonly path: string };
 
 /** Restores on this peer. Replaced files go to the trash. Concurrent calls with the same `key` share one result. */
 export interface VolumeRestores {
-  replaceAll(ref: VolumeRef, key: string, fill: FillFolder): Promise<void>;
+  replaceAll(ref: VolumeRef, key: string, fill: FillFolder, origin?: Origin): Promise<void>;
   /** Replaces the paths that `fill` returns, and removes those of them that it did not write. */
   replacePaths(
     ref: VolumeRef,
@@ -68,7 +93,11 @@ export interface VolumeRestores {
     tryLive?: TryLive,
   ): Promise<void>;
   /** The returned copy stays unused until the ledger moves the volume to it. A `copy` that exists is kept as it is. */
-  stage(volume: VolumeId, fill: FillFolder, copy?: string): Promise<string>;
+  stage(volume: VolumeId, fill: FillFolder, staging?: Staging): Promise<string>;
+  /** Stages the copy that an awaited volume names. It goes live once its whole circle has arrived. */
+  arrive(ref: VolumeRef, fill: FillFolder, origin: Origin): Promise<void>;
+  /** Those on this peer. */
+  running(): readonly RunningRestore[];
   unstage(volume: VolumeId, copy: string): Promise<void>;
   scratch(): Promise<ScratchFolder>;
 }

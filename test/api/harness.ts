@@ -70,6 +70,7 @@ class NoVolumes implements Volumes {
   readonly restoreBackup = refuse;
   readonly status = refuse;
   readonly drop = refuse;
+  readonly runningRestores = async () => [];
   readonly dropEverywhere = async (): Promise<void> => {};
 }
 

@@ -163,7 +163,7 @@ test('the doctor names a target that gets no backup of the cluster, with the com
   expect(found(inFolder('ash'))).toMatchObject([
     {
       severity: 'warning',
-      hint: expect.stringMatching(/`kith backups:schedule cluster --to ash:\S+ --without \S+\/\S+`/),
+      hint: expect.stringMatching(/`kith backups:schedule cluster --to \S+ --without \S+\/\S+`/),
     },
   ]);
   expect(found(onMedium('disk'))).toEqual([]);

@@ -290,6 +290,7 @@ user           read            POST   /kith/downloads
 user           read            GET    /kith/downloads/:download
 nothing        -               GET    /kith/downloads/:download/file
 user           read            GET    /kith/running-backups
+user           read            GET    /kith/running-restores
 admin          global          GET    /kith/providers/:provider/history
 admin          global          PATCH  /kith/providers/:provider/history
 user           read            GET    /kith/addons/:addon/history

@@ -193,9 +193,9 @@ async function restoreTarget(
 
 async function finishRestore(
   { api }: ApiRequest,
-  { source }: BodyOf<typeof backupEndpoints.finishRestore>,
+  { source, partial }: BodyOf<typeof backupEndpoints.finishRestore>,
 ): Promise<Reply<RecoveryResource>> {
-  const notes = await api.backups.finishRestore(source);
+  const notes = await api.backups.finishRestore(source, partial === true);
   if (notes !== null) return ok({ notes });
   throw new PlatformError('not_found', `This host has not restored its cluster from "${source}"`);
 }

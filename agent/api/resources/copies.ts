@@ -8,7 +8,7 @@ import type { CopyResource, RunningBackupResource } from '../../../src/api/data/
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { backupEndpoints, volumePathShape } from '../../../src/api/endpoints/backups.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
-import { mustFindVolume, mustNotBeLost } from '../../../src/api/data/volume.ts';
+import { mustFindVolume, mustNotBeLost, ownedVolumes } from '../../../src/api/data/volume.ts';
 import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { DataSource } from '../../../src/interfaces/backups.ts';
@@ -24,10 +24,17 @@ import { ownAddon } from './addon-data.ts';
 import { mustBePostgresql, seesBackupsOf } from './backup-schedules.ts';
 import { lastHeir } from '../../../src/ledger/apps/trash/heirs.ts';
 import { lostSource } from '../../../src/ledger/apps/trash/awaited-data.ts';
+import type { RunningRestoreResource } from '../../../src/api/data/running-restore.ts';
+import { appRef } from '../../../src/api/app.ts';
+import { mayView } from '../../../src/api/access.ts';
 
 export type Restore = BodyOf<typeof backupEndpoints.restoreCopy>;
 
-export const copyRoutes = [route(backupEndpoints.copies, list), route(backupEndpoints.running, running)];
+export const copyRoutes = [
+  route(backupEndpoints.copies, list),
+  route(backupEndpoints.running, running),
+  route(backupEndpoints.runningRestores, runningRestores),
+];
 
 const partShape = z.object({
   path: volumePathShape.optional(),
@@ -143,6 +150,22 @@ async function running(request: ApiRequest): Promise<Reply<readonly RunningBacku
     return schedule !== undefined && seesBackupsOf(request, schedule)
       ? runningBackupResource(request.view(), schedule, backup)
       : [];
+  });
+  return ok(shown);
+}
+
+async function runningRestores(request: ApiRequest): Promise<Reply<readonly RunningRestoreResource[]>> {
+  const shown = (await request.api.volumes.runningRestores()).flatMap((restore) => {
+    const owned = ownedVolumes(request.view()).find(({ volume }) => volume.id === restore.volume);
+    if (owned === undefined || !mayView(request.caller, owned.app)) return [];
+    return {
+      app: appRef(owned.app),
+      volume: { id: owned.volume.id, name: owned.volume.name },
+      backup: restore.backup,
+      done_bytes: restore.doneBytes,
+      total_bytes: restore.totalBytes,
+      seconds_left: restore.secondsLeft,
+    };
   });
   return ok(shown);
 }

@@ -9,6 +9,7 @@ import type { BackupParts } from './parts.ts';
 import { openFiles } from './restic/open-files.ts';
 import type { Repository } from './restic/repository-files.ts';
 import { freeSpace, keepUp, removeUnrecorded, pendingNotes } from './restic/upkeep.ts';
+import { shortBackupId } from '../../../src/ledger/backups/describe-backup.ts';
 
 export async function removeExpired(
   parts: BackupParts,
@@ -18,8 +19,12 @@ export async function removeExpired(
   const { localPeer, setbacks, log } = parts;
   const work = { kind: 'prune', key: `prune/${schedule.id}/backups` } as const;
   let failure: string | null = null;
-  for (const run of expiredOfSchedule(localPeer.view(), schedule)) {
+  const expired = expiredOfSchedule(localPeer.view(), schedule);
+  const restores = expired.length === 0 ? [] : await parts.volumes.runningRestores();
+  for (const run of expired) {
     const { id, file } = run;
+    // Each batch of a restore opens the snapshot anew. The next run deletes it.
+    if (restores.some(({ backup }) => backup === shortBackupId(run))) continue;
     try {
       if (file === null) await localPeer.command({ type: 'backup.forget', run: id }, BY_KITH);
       else if (hasTarget || file.name === null)

@@ -21,6 +21,7 @@ import { locationOfRun } from '../../../src/ledger/backups/describe-backup.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import { recordDeletion } from '../../lib/record-deletion.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
+import { awaitingRun } from '../../../src/ledger/volumes/awaited-volumes.ts';
 
 /** A longer prune goes on without its client. */
 const PRUNE_MS = 15_000;
@@ -100,6 +101,15 @@ export async function destroyBackup(
   { isPrunedLater = false } = {},
 ): Promise<void> {
   mustBeWritable(parts, backup.schedule.target);
+  const awaiting = awaitingRun(parts.localPeer.view(), backup.run.id);
+  if (awaiting !== undefined)
+    throw new PlatformError(
+      'conflict',
+      `Cannot delete the backup: the volume "${awaiting.volume.name}" of "${awaiting.app.name}" is still being restored from it`,
+      {
+        hint: 'Try again when the restore has ended',
+      },
+    );
   const location = locationOfRun(backup.schedule, backup.run);
   // A removed site keeps its files, so only the record goes.
   if (location.type !== 'site' || findBackupSite(parts.localPeer.view(), location.name) !== undefined) {

@@ -2,7 +2,7 @@ import { mustFindApp } from '../../../src/api/app.ts';
 import { exportsKeys, mustKeepKeysSafe } from '../../../src/data/backups/keep-keys-safe.ts';
 import { mustFindVolume } from '../../../src/api/data/volume.ts';
 import { ATTEMPTS_MAX, nextBackup } from '../../../src/data/backups/next-backup.ts';
-import { unreachableData } from '../../../src/data/backups/obstacles.ts';
+import { awaitedData, unreachableData } from '../../../src/data/backups/obstacles.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import type { OpId } from '../../../src/ids.ts';
 import { BACKUP_ERROR_LENGTH_MAX } from '../../../src/ledger/backups/backup-bodies.ts';
@@ -123,7 +123,9 @@ export class BackupRunner {
       schedule.without,
     );
     const lacksBlobs = subject.type === 'cluster' && isAnyHostOff(parts) && blobGaps(parts).length > 0;
+    const awaited = awaitedData(localPeer.view(), schedule);
     const isHindered =
+      awaited !== null ||
       noTarget !== null ||
       noData !== null ||
       lacksBlobs ||
@@ -132,7 +134,8 @@ export class BackupRunner {
     if (isHindered && (step === 'retry' || isStarting)) return null;
 
     // An archive can wait on this host for its target. A repository may be far too large for that.
-    const obstacle = (subject.type === 'cluster' ? null : noData) ?? (repository === null ? null : noTarget);
+    const obstacle =
+      awaited ?? (subject.type === 'cluster' ? null : noData) ?? (repository === null ? null : noTarget);
     const { file, faults } =
       obstacle === null
         ? await this.#attempt(order, noTarget === null, isManual || isHindered)

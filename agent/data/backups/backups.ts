@@ -210,8 +210,8 @@ export class AgentBackups implements Backups {
     return this.restores.step();
   }
 
-  finishRestore(source: string): Promise<readonly string[] | null> {
-    return this.restores.finish(source);
+  finishRestore(source: string, isPartial?: boolean): Promise<readonly string[] | null> {
+    return this.restores.finish(source, isPartial);
   }
 
   async #answer(asked: BackupRequest): Promise<StreamReply<unknown>> {

@@ -16,7 +16,7 @@ import { isSaved } from '../../../src/ledger/backups/copies.ts';
 import { volumeCopies } from '../../../src/data/backups/plan-recovery.ts';
 import { recoverCommand } from '../../../src/ledger/volumes/recovery.ts';
 import { VolumeAbsent } from './copies/read-copy.ts';
-import { filesOf } from './copies/unpack-copy.ts';
+import { filesOf, originOf } from './copies/unpack-copy.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { arrivalWarnings } from '../../../src/data/volumes/plan-arrival.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
@@ -115,7 +115,10 @@ async function newestCopy(
     try {
       return {
         source,
-        copy: await parts.volumes.restores.stage(volume.id, filesOf(parts, source, volume.id)),
+        copy: await parts.volumes.restores.stage(volume.id, filesOf(parts, source, volume.id), {
+          ...originOf(source, volume.id),
+          replaces: volume.place.copy,
+        }),
       };
     } catch (cause) {
       if (cause instanceof VolumeAbsent) continue;

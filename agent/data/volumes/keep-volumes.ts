@@ -56,9 +56,11 @@ export function keepVolumes(parts: KeeperParts): KeptChore {
 
 async function sweep({ folders, localPeer }: KeeperParts): Promise<void> {
   // The restore of a large cluster stages copies for days, in a cluster without apps.
-  const isAwaited = (copy: string): boolean =>
+  const isAwaited = (name: string): boolean =>
     localPeer.view().names.size === 0 ||
-    allVolumes(localPeer.view()).some(({ volume }) => volume.place.copy === copy);
+    allVolumes(localPeer.view()).some(({ volume }) =>
+      volume.awaited === undefined ? name.endsWith(volume.place.copy) : name.startsWith(volume.id),
+    );
   const atRisk = volumesAtRisk(localPeer.view(), localPeer.peers(), localPeer.trashTime());
   await folders.sweep(performance.now(), atRisk, isAwaited);
 }

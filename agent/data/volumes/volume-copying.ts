@@ -122,7 +122,7 @@ export class VolumeCopying {
     const done =
       this.#receiving.get(copy) ??
       this.restores
-        .stage(volume, this.#filesIn(archive, [from]), copy)
+        .stage(volume, this.#filesIn(archive, [from]), { copy })
         .finally(() => this.#receiving.delete(copy));
     this.#receiving.set(copy, done);
     await done;

@@ -12,11 +12,15 @@ import { deleteCopy, DELETING } from '../../lib/files/disk-copies.ts';
 import { isPresent } from '../../lib/files/is-present.ts';
 import { clearLeftovers } from '../../lib/files/set-aside.ts';
 import { VolumeSizes } from './volume-sizes.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import { isNoSpace } from '../../lib/files/no-space.ts';
+import { removeTree } from '../../lib/files/remove-tree.ts';
 
 /** Discarded copies can be recovered for this long. */
 const TRASH_KEPT_MS = 7 * 24 * 3_600_000;
 /** How long to keep a received copy whose sender never completed the move. */
 const ARRIVED_KEPT_MS = 24 * 3_600_000;
+const UNFINISHED = '.unfinished';
 const FOLLOWER = '.follower';
 const NAME = /^([0-9a-f-]{36})\.([0-9a-f]{16})$/;
 const TRASHED_NAME = /^\d+-([0-9a-f-]{36})\.(?:([0-9a-f]{16})$)?/;
@@ -24,7 +28,8 @@ const TRASHED_NAME = /^\d+-([0-9a-f-]{36})\.(?:([0-9a-f]{16})$)?/;
 /**
  * The volume copies on this peer's disk, each in a folder `DIR/volumes/VOLUME.COPY`. An incoming copy is written to
  * `.partial`, moves to `.arrived` when complete, and goes live when the ledger makes it the current copy. Each of these
- * steps is a durable rename. Obsolete copies move to `.trash`.
+ * steps is a durable rename. Obsolete copies move to `.trash`. A restore that can continue after a restart
+ * writes to `.unfinished` instead of `.partial`.
  */
 export class VolumeFolders {
   readonly sizes: VolumeSizes;
@@ -32,6 +37,7 @@ export class VolumeFolders {
   readonly #held = new Map<string, HeldCopy>();
   #trashed: readonly (TrashedCopy & { readonly path: string })[] = [];
   readonly #ages: FolderAges;
+  readonly #filling = new Set<string>();
 
   private constructor(dir: string) {
     this.#dir = dir;
@@ -101,20 +107,50 @@ export class VolumeFolders {
     }
   }
 
-  /** Calls `fill` to write a copy, and marks the copy `arrived` once it is complete and durable. */
-  async receive(volume: VolumeId, copy: string, fill: (dir: string) => Promise<void>): Promise<void> {
+  /**
+   * Calls `fill` to write a copy, and marks the copy `arrived` once it is complete and durable.
+   * @param snapshot if given, the files outlast a failure, and `fill` gets a folder for its notes
+   */
+  async receive(
+    volume: VolumeId,
+    copy: string,
+    fill: (dir: string, work?: string) => Promise<void>,
+    snapshot: string | null = null,
+  ): Promise<void> {
     if (this.#held.has(nameOf(volume, copy))) return;
-    const partial = this.#at('.partial', volume, copy);
-    const arrived = this.#at('.arrived', volume, copy);
+    const work =
+      snapshot === null ? undefined : join(this.#dir, UNFINISHED, nameOf(volume, snapshot.slice(0, 16)));
+    const partial = work === undefined ? this.#at('.partial', volume, copy) : join(work, 'files');
+    const own = work ?? partial;
+    if (this.#filling.has(own))
+      throw new PlatformError('conflict', 'The same files are already being fetched', {
+        hint: 'Try again when that has ended',
+      });
+    this.#filling.add(own);
+    let isKept = false;
     try {
-      await mkdir(partial, { mode: 0o700 });
-      await fill(partial);
-      await moveDurably(partial, arrived);
+      // They would only take the room that this copy needs.
+      await this.#dropUnfinished((name) => name.startsWith(volume));
+      if (work !== undefined && !isPresent(partial)) {
+        // Notes without files describe a copy that has arrived since.
+        await removeTree(work);
+        await makeFolderDurably(work);
+      }
+      await mkdir(partial, { mode: 0o700, recursive: work !== undefined });
+      await fill(partial, work);
+      await moveDurably(partial, this.#at('.arrived', volume, copy));
       // `.arrived` itself may be new.
       await syncFolder(this.#dir);
       this.#note(nameOf(volume, copy), 'arrived');
+    } catch (error) {
+      // The running apps need the room.
+      const isFull = isNoSpace(error) || (error instanceof PlatformError && error.code === 'disk_full');
+      isKept = work !== undefined && !isFull;
+      throw error;
     } finally {
-      await rm(partial, { recursive: true, force: true });
+      this.#filling.delete(own);
+      if (work === undefined) await rm(partial, { recursive: true, force: true });
+      else if (!isKept) await this.#dropUnfinished((name) => name.startsWith(volume));
     }
   }
 
@@ -137,6 +173,7 @@ export class VolumeFolders {
 
   /** Deletes all that the trash has of a volume. */
   async erase(volume: VolumeId): Promise<void> {
+    await this.#dropUnfinished((name) => name.startsWith(volume));
     await this.#readTrash();
     for (const each of this.#trashed)
       if (each.volume === volume && each.isKept !== true) await deleteCopy(each.path);
@@ -185,22 +222,39 @@ export class VolumeFolders {
    * Moves expired `arrived` copies to the trash and deletes expired trash.
    * @param now monotonic ms
    * @param atRisk volumes whose trash may be all that is left of them
+   * @param isAwaited receives a folder's name, which is `VOLUME.COPY` or `VOLUME.SNAPSHOT`
    */
   async sweep(
     now: number,
     atRisk: readonly VolumeId[] = [],
-    isAwaited: (copy: string) => boolean = () => false,
+    isAwaited: (name: string) => boolean = () => false,
   ): Promise<void> {
     const trash = join(this.#dir, '.trash');
     const thrown = await readdir(trash);
-    const ages = await this.#ages.advance([...thrown, ...(await readdir(join(this.#dir, '.arrived')))], now);
+    const [arrived, unfinished] = [
+      await readdir(join(this.#dir, '.arrived')),
+      await namesOf(join(this.#dir, UNFINISHED)),
+    ];
+    const ages = await this.#ages.advance([...thrown, ...arrived, ...unfinished], now);
+    await this.#dropUnfinished((name) => (ages.get(name) ?? 0) >= TRASH_KEPT_MS && !isAwaited(name));
     for (const [name, { volume, copy, state }] of this.#held) {
-      if (state === 'arrived' && !isAwaited(copy) && (ages.get(name) ?? 0) >= ARRIVED_KEPT_MS)
+      if (state === 'arrived' && !isAwaited(name) && (ages.get(name) ?? 0) >= ARRIVED_KEPT_MS)
         await this.discard(volume, copy);
     }
     for (const name of thrown) {
       const isExpired = (ages.get(name) ?? 0) >= TRASH_KEPT_MS && !atRisk.some((id) => name.includes(id));
       if (isExpired || name.endsWith(DELETING)) await deleteCopy(join(trash, name));
+    }
+  }
+
+  async #dropUnfinished(isUnwanted: (name: string) => boolean): Promise<void> {
+    for (const name of (await namesOf(join(this.#dir, UNFINISHED))).filter(isUnwanted)) {
+      const path = join(this.#dir, UNFINISHED, name);
+      if (this.#filling.has(path)) continue;
+      // In one step, so that no notes outlast their files.
+      const dropped = join(this.#dir, '.partial', name);
+      await moveDurably(path, dropped);
+      await removeTree(dropped);
     }
   }
 

@@ -1,8 +1,12 @@
-import { randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import type { VolumeId } from '../../../src/ids.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type {
   FillFolder,
+  OnFilled,
+  Origin,
+  RunningRestore,
+  Staging,
   ScratchFolder,
   TryLive,
   VolumeRef,
@@ -16,6 +20,8 @@ import type { View } from '../../../src/ledger/view.ts';
 import { usersOf } from '../../../src/ledger/volumes/shares.ts';
 import { slugFor } from '../../../src/ledger/releases/type-images.ts';
 import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
+import { describeFetched } from '../../../src/api/data/running-restore.ts';
+import { secondsLeft } from '../../../src/lib/text/time-left.ts';
 
 type Parts = { readonly localPeer: LocalPeer; readonly folders: VolumeFolders };
 
@@ -23,16 +29,18 @@ type Parts = { readonly localPeer: LocalPeer; readonly folders: VolumeFolders };
 export class VolumeRestoring implements VolumeRestores {
   readonly #parts: Parts;
   readonly #work: VolumeWork;
+  readonly #running = new Set<{ readonly now: RunningRestore }>();
 
   constructor(parts: Parts, work: VolumeWork) {
     this.#parts = parts;
     this.#work = work;
   }
 
-  replaceAll(ref: VolumeRef, key: string, fill: FillFolder): Promise<void> {
+  replaceAll(ref: VolumeRef, key: string, fill: FillFolder, origin?: Origin): Promise<void> {
     return this.#work.alone(ref, `restore ${key}`, async () => {
       const { localPeer, folders } = this.#parts;
-      const copy = await this.stage(ref.volume, fill);
+      const replaces = this.#work.must(ref).volume.place.copy;
+      const copy = await this.stage(ref.volume, fill, { ...origin, replaces });
       try {
         await this.#work.held(ref, 'restore', async (_volume, hold) => {
           const { self } = localPeer;
@@ -42,7 +50,9 @@ export class VolumeRestoring implements VolumeRestores {
           await localPeer.command({ type: 'volume.ready', ...ref, by: self, copy }, BY_KITH);
         });
       } catch (error) {
-        if (this.#work.must(ref).volume.place.copy !== copy) await folders.discard(ref.volume, copy);
+        // A repeat finds the copy of a snapshot. Otherwise it expires.
+        if (origin?.snapshot == null && this.#work.must(ref).volume.place.copy !== copy)
+          await folders.discard(ref.volume, copy);
         throw error;
       }
     });
@@ -57,7 +67,7 @@ export class VolumeRestoring implements VolumeRestores {
     return this.#work.alone(ref, `restore ${key}`, async () => {
       const { localPeer, folders } = this.#parts;
       await using staged = await folders.scratch();
-      const paths = await this.#fill(ref.volume, staged.path, fill);
+      const paths = await this.#fill(ref.volume, null, (onBytes) => fill(staged.path, onBytes));
       const owned = this.#work.must(ref);
       const live = folders.path(ref.volume, owned.volume.place.copy);
       if (hasOneOwner(localPeer.view(), owned)) await ownLike(staged.path, live);
@@ -73,13 +83,32 @@ export class VolumeRestoring implements VolumeRestores {
     });
   }
 
-  async stage(
-    volume: VolumeId,
-    fill: FillFolder,
-    copy: string = randomBytes(8).toString('hex'),
-  ): Promise<string> {
-    await this.#parts.folders.receive(volume, copy, (dir) => this.#fill(volume, dir, fill));
+  async stage(volume: VolumeId, fill: FillFolder, staging: Staging = {}): Promise<string> {
+    const { localPeer, folders } = this.#parts;
+    const { backup = null, snapshot = null, replaces } = staging;
+    const seed =
+      snapshot === null || replaces === undefined
+        ? randomBytes(16)
+        : [localPeer.self, volume, replaces, snapshot].join();
+    const copy = staging.copy ?? hash('sha256', seed).slice(0, 16);
+    await folders.receive(
+      volume,
+      copy,
+      (dir, work) => this.#fill(volume, backup, (onBytes) => fill(dir, onBytes, work)),
+      snapshot,
+    );
     return copy;
+  }
+
+  arrive(ref: VolumeRef, fill: FillFolder, origin: Origin): Promise<void> {
+    const { copy } = this.#work.must(ref).volume.place;
+    return this.#work.alone(ref, 'arrive', async () => {
+      await this.stage(ref.volume, fill, { ...origin, copy });
+    });
+  }
+
+  running(): readonly RunningRestore[] {
+    return [...this.#running].map(({ now }) => now);
   }
 
   unstage(volume: VolumeId, copy: string): Promise<void> {
@@ -90,13 +119,27 @@ export class VolumeRestoring implements VolumeRestores {
     return this.#parts.folders.scratch();
   }
 
-  async #fill<T>(volume: VolumeId, dir: string, fill: FillFolder<T>): Promise<T> {
+  async #fill<T>(
+    volume: VolumeId,
+    backup: string | null,
+    fill: (onBytes: OnFilled) => Promise<T>,
+  ): Promise<T> {
+    const entry: { now: RunningRestore } = {
+      now: { volume, backup, doneBytes: 0, totalBytes: null, secondsLeft: null },
+    };
+    let began: number | undefined;
+    this.#running.add(entry);
     this.#work.say(volume, 'fetching');
     try {
-      return await fill(dir, (bytes) =>
-        this.#work.say(volume, `unpacking, ${Math.ceil(bytes / 1024 ** 2)} MB`),
-      );
+      return await fill((doneBytes, extent) => {
+        began ??= performance.now();
+        const progress = { doneBytes, totalBytes: null, ...extent, elapsedMs: performance.now() - began };
+        const [{ totalBytes }, seconds] = [progress, secondsLeft(progress)];
+        entry.now = { volume, backup, doneBytes, totalBytes, secondsLeft: seconds };
+        this.#work.say(volume, `unpacking, ${describeFetched(doneBytes, totalBytes, seconds)}`);
+      });
     } finally {
+      this.#running.delete(entry);
       this.#work.say(volume, null);
     }
   }

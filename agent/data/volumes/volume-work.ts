@@ -11,6 +11,7 @@ import { peerRef } from '../../../src/api/peer-names.ts';
 import { schedulesOf } from '../../../src/ledger/protection/opt-outs.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import { within } from '../../lib/waiting/within.ts';
+import { mustNotBeAwaited } from '../../../src/ledger/volumes/hold-rules.ts';
 
 /** Covers draining requests, the 30 s between SIGTERM and SIGKILL, and a margin. */
 const STOPPED_MS = 120_000;
@@ -57,6 +58,7 @@ export class VolumeWork {
    * `conflict`. Nobody can foresee the policy's backups, so a call waits for those.
    */
   async alone<T>(ref: VolumeRef, key: string, work: () => Promise<T>): Promise<T> {
+    if (key !== 'arrive') mustNotBeAwaited(this.must(ref));
     const earlier = this.#running.get(ref.volume);
     if (earlier?.key === 'backup' && this.#hasInheritedBackups(ref)) {
       const late = (): Error =>

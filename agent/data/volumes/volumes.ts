@@ -32,6 +32,7 @@ import type { AppId, BackupId, BlobId, PeerId, VolumeId } from '../../../src/ids
 import { assertNever } from '../../../src/step.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
 import type {
+  RunningRestore,
   VolumeBackup,
   VolumeRef,
   Volumes,
@@ -75,6 +76,7 @@ const requestShape = z.discriminatedUnion('do', [
   z.object({ do: z.literal('receive'), ...ref, copy, archive }),
   z.object({ do: z.literal('status'), ...ref }),
   z.object({ do: z.literal('has-files'), ...ref }),
+  z.object({ do: z.literal('restores') }),
   z.object({ do: z.literal('drop'), archive, isDeleted: z.boolean().optional() }),
 ]);
 type Request = z.infer<typeof requestShape>;
@@ -85,6 +87,15 @@ const statusShape = z.object({
   isMeasuring: z.boolean().optional(),
   doing: z.string().nullable(),
 });
+const restoresShape = z.array(
+  z.object({
+    volume: ref.volume,
+    backup: z.string().nullable(),
+    doneBytes: z.number(),
+    totalBytes: z.number().nullable(),
+    secondsLeft: z.number().nullable(),
+  }),
+);
 
 const volumeService: PeerService<Request> = {
   name: 'volume',
@@ -183,6 +194,16 @@ export class AgentVolumes implements Volumes {
     return this.#askOwner({ do: 'has-files', app, volume }, STATUS_MS, z.boolean());
   }
 
+  async runningRestores(): Promise<readonly RunningRestore[]> {
+    const { localPeer, mesh } = this.#parts;
+    const others = localPeer.peers().filter((each) => each.peer !== mesh.self && mesh.isConnected(each.peer));
+    // An older agent refuses the request.
+    const lists = others.map((each) =>
+      this.#ask(each.peer, { do: 'restores' }, STATUS_MS, restoresShape).catch(() => []),
+    );
+    return [...this.restores.running(), ...(await Promise.all(lists)).flat()];
+  }
+
   get restores(): VolumeRestores {
     return this.#copying.restores;
   }
@@ -210,6 +231,7 @@ export class AgentVolumes implements Volumes {
   }
 
   async #answer(asked: Request, from: PeerId): Promise<unknown> {
+    if (asked.do === 'restores') return this.restores.running();
     if (asked.do === 'drop')
       return asked.isDeleted === true ? this.#dropDeleted(asked.archive) : this.drop(asked.archive);
     const { app, volume } = asked;

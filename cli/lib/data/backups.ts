@@ -17,7 +17,7 @@ import type { Context } from '../line/context.ts';
 import { readSecret } from '../line/prompt.ts';
 import type { World } from '../line/world.ts';
 import { formatBytes } from '../print/bytes.ts';
-import { COPY_MS, volumesPath } from './volumes.ts';
+import { COPY_MS, volumesPath, whileRestoring } from './volumes.ts';
 import { writeWhole } from '../write-whole.ts';
 import { orAbsent } from '../api/or-absent.ts';
 import type { UpdateProgress } from '../print/screen.ts';
@@ -164,7 +164,10 @@ export async function requestRecovery(
 ): Promise<RecoveryResource> {
   const recovery = await screen.progress(
     `Recovering ${screen.paintErr.cyan(name)} of ${screen.app(app)}`,
-    () => api.post(`${volumesPath(app, name)}/recover`, body, { timeoutMs: COPY_MS }),
+    (update) =>
+      whileRestoring(api, app, update, () =>
+        api.post(`${volumesPath(app, name)}/recover`, body, { timeoutMs: COPY_MS }),
+      ),
   );
   if (!screen.isJson) for (const note of recovery.notes) screen.line(note);
   return recovery;

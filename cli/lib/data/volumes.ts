@@ -5,6 +5,8 @@ import type { Client } from '../api/client.ts';
 import { orAbsent } from '../api/or-absent.ts';
 import { UsageError } from '../line/cli-error.ts';
 import type { Paint } from '../print/paint.ts';
+import { describeRestoreProgress } from '../../../src/api/data/running-restore.ts';
+import type { UpdateProgress } from '../print/screen.ts';
 
 export type VolumePath = `/kith/apps/${string}/volumes/${string}`;
 
@@ -69,6 +71,21 @@ export function whileTold<T>(
   work: () => Promise<T>,
 ): Promise<T> {
   return whilePolling(async (signal) => (await api.get(path, { signal })).doing, update, work);
+}
+
+/** Shows how far the restores of an app's volumes have come while `work` runs. Null stands for all apps. */
+export function whileRestoring<T>(
+  api: Client,
+  app: string | null,
+  update: UpdateProgress,
+  work: () => Promise<T>,
+): Promise<T> {
+  const read = async (signal: AbortSignal): Promise<string | null> =>
+    (await api.get('/kith/running-restores', { signal }))
+      .filter((each) => app === null || each.app.name === app || each.app.id === app)
+      .map(describeRestoreProgress)
+      .join('; ') || null;
+  return whilePolling(read, (status) => update(status, { isLogged: true }), work);
 }
 
 /** Passes each status that `read` finds to `update` while `work` runs. */

@@ -11,6 +11,7 @@ import { liveCopyOf } from '../survival/live-copy.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import type { LiveCopyResource } from '../survival/live-copy-types.ts';
 import { homeOf } from '../../ledger/volumes/home-of.ts';
+import { isAwaited } from '../../ledger/volumes/awaited-volumes.ts';
 
 /** Dynos that mount the volume run only while it is `ready`. */
 export type VolumeState = 'ready' | 'moving' | 'backing-up' | 'restoring' | 'arriving' | 'lost';
@@ -30,6 +31,8 @@ export type VolumeResource = {
   readonly live_copy?: LiveCopyResource;
   /** Present if `doctor` does not warn that the volume has no copy on another host. */
   readonly warn?: false;
+  /** Present while the restore of the cluster has not yet brought back this volume, or one that its app needs with it. */
+  readonly awaits_restore?: true;
   /** The process type that mounts the volume, and the mount path. */
   readonly mount: { readonly type: string; readonly path: string } | null;
   /** Present if it was made from a dyno's files: the paths in the dynos that are links into it. */
@@ -64,7 +67,8 @@ export function volumeResource(
   volume: Volume,
 ): VolumeResource {
   const { id, name, place, mount, hold, ready, createdAt } = volume;
-  const unheld = ready ? 'ready' : 'arriving';
+  const unready = volume.awaited === undefined ? 'arriving' : 'restoring';
+  const unheld = ready ? 'ready' : unready;
   const held = hold === null ? unheld : HELD[hold];
   const copy = liveCopyOf(view, peers, { app, volume });
   return {
@@ -76,6 +80,7 @@ export function volumeResource(
     home: peerRef(view, homeOf(view, volume)),
     ...(volume.roles?.follower && { follower: peerRef(view, volume.roles.follower.peer) }),
     ...(copy && { live_copy: copy }),
+    ...(isAwaited(view, volume) && { awaits_restore: true }),
     ...(volume.isSilenced && { warn: false }),
     mount: mount && { type: mount.type, path: mount.path },
     ...(volume.links && { links: volume.links }),

@@ -14,6 +14,7 @@ import type {
 import type { CopyResource, RecoveryPreviewResource, RunningBackupResource } from '../data/copy.ts';
 import type { ProofResource } from '../data/proof.ts';
 import type { OtherCopiesResource, OtherCopyResource } from '../data/other-copy-types.ts';
+import type { RunningRestoreResource } from '../data/running-restore.ts';
 
 export const passphraseShape = z
   .string()
@@ -165,6 +166,11 @@ export const backupEndpoints = {
     needs: 'user',
     result: json<readonly RunningBackupResource[]>(),
   }),
+  runningRestores: get('/kith/running-restores', {
+    title: 'List the volumes that are being fetched from backups',
+    needs: 'user',
+    result: json<readonly RunningRestoreResource[]>(),
+  }),
   downloadCopy: get('/kith/copies/:backup/file', {
     title: 'Download a copy, or a part of it',
     needs: 'user',
@@ -226,7 +232,7 @@ export const backupEndpoints = {
   finishRestore: post('/kith/cluster/restore/finish', {
     title: 'Wait until a restored cluster has all its data',
     needs: 'admin',
-    body: z.object({ source: longText }),
+    body: z.object({ source: longText, partial: z.boolean().optional() }),
     status: 200,
     result: json<RecoveryResource>(),
   }),

@@ -8,6 +8,7 @@ import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import { variantsOf } from '../../ledger/releases/variants.ts';
 import { onTodaysStack } from '../../ledger/releases/slug-stack.ts';
+import { AWAITED_TEXT, isAwaited } from '../../ledger/volumes/awaited-volumes.ts';
 
 export type AppVolume = { readonly app: App; readonly volume: Volume };
 
@@ -52,6 +53,14 @@ export function unreachableData(
     (each) => isNeeded(each) && !isAmong(each, without) && !isAlive(writerOf(each.volume)),
   );
   return away.length === 0 ? null : away.map((each) => unreachableVolumeText(view, each)).join('. ');
+}
+
+/** A backup without these volumes would pass for the newest one of the cluster. Null if none of them is awaited. */
+export function awaitedData(view: View, schedule: BackupSchedule): string | null {
+  const awaited = volumesOfSchedule(view, schedule).find(({ volume }) => isAwaited(view, volume));
+  return awaited === undefined
+    ? null
+    : `The volume "${awaited.volume.name}" of "${awaited.app.name}" ${AWAITED_TEXT}`;
 }
 
 export function unreachableVolumeText(view: View, { app, volume }: AppVolume): string {

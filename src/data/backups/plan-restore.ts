@@ -9,9 +9,9 @@ import type { Period } from '../wal-history/span-types.ts';
 import type { VolumeId } from '../../ids.ts';
 import type { Addon } from '../../ledger/addons/addon-types.ts';
 import { scheduledCopy } from '../../ledger/backups/copies.ts';
-import { shortBackupId } from '../../ledger/backups/describe-backup.ts';
+import { isSamePlace, shortBackupId } from '../../ledger/backups/describe-backup.ts';
 import { snapshotsOf } from '../../ledger/backups/snapshots.ts';
-import type { StoredBackup } from '../../ledger/backups/stored-backups.ts';
+import { type StoredBackup, storedBackups } from '../../ledger/backups/stored-backups.ts';
 import type { View } from '../../ledger/view.ts';
 import {
   type DatabaseRecovery,
@@ -31,6 +31,7 @@ import { type AppVolume, allVolumes, isAmong } from './obstacles.ts';
 import { restoredNote } from './recovery-notes.ts';
 import { isServerVolume } from './restic-rules.ts';
 import { standsFor } from '../../ledger/apps/trash/heirs.ts';
+import { isPointSchedule } from '../../ledger/backups/point-schedules.ts';
 
 export type RestoreSources = {
   readonly view: View;
@@ -125,6 +126,17 @@ export function sourceKey(volume: VolumeId, { file }: StoredBackup): string {
   return `${volume} ${file.sha256}`;
 }
 
+/** The other backups of a volume in the same target, from before `files`. Newest first. */
+export function olderBackups(view: View, owned: AppVolume, files: StoredBackup): readonly StoredBackup[] {
+  const backups = storedBackups(view).filter(
+    ({ schedule }) => isSamePlace(schedule.target, files.schedule.target) && !isPointSchedule(schedule),
+  );
+  const all = sourcesOf({ backups, own: files, inline: new Map(), unusable: new Set() }, owned).map(
+    ({ backup }) => backup,
+  );
+  return all.slice(all.findIndex(({ file }) => file.sha256 === files.file.sha256) + 1);
+}
+
 function planDatabase(
   { view, backups, history, wantsNewest }: RestoreSources,
   chosen: Chosen,
@@ -165,7 +177,10 @@ function planDatabase(
 }
 
 /** Newest first. */
-function sourcesOf({ backups, own, inline, unusable }: RestoreSources, owned: AppVolume): readonly Source[] {
+function sourcesOf(
+  { backups, own, inline, unusable }: Pick<RestoreSources, 'backups' | 'own' | 'inline' | 'unusable'>,
+  owned: AppVolume,
+): readonly Source[] {
   const { id } = owned.volume;
   return backups
     .flatMap((whole): readonly Source[] => {

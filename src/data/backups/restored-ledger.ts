@@ -16,7 +16,7 @@ import type { StoredOp } from '../../ledger/op.ts';
 import type { ClusterStanding } from '../../ledger/safeguards/safeguard-types.ts';
 import type { Signer } from '../../ledger/signing.ts';
 import type { View } from '../../ledger/view.ts';
-import type { RecoveryPlan } from '../../ledger/volumes/recovery-types.ts';
+import type { Awaited, RecoveryPlan } from '../../ledger/volumes/recovery-types.ts';
 import { type TargetContents, inheritBackups, inheritHistories } from './inherit-target.ts';
 import { allVolumes } from './obstacles.ts';
 import { inheritLinks, inheritOffice } from './inherit-links.ts';
@@ -33,6 +33,8 @@ export type Succession = {
   readonly dataKey: string;
   /** The copy that the new host has unpacked, by volume id. */
   readonly copies: ReadonlyMap<string, string>;
+  /** The copies that it has yet to fetch, or to hold back, by volume id. */
+  readonly awaited?: ReadonlyMap<string, Awaited>;
   /** What database servers still have to load, by volume id. */
   readonly recoveries?: ReadonlyMap<string, RecoveryPlan>;
   readonly found?: TargetContents | null;
@@ -53,7 +55,7 @@ export type RestoredLedger = {
   readonly view: View;
 };
 
-/** The ids of the backups that were found do not depend on `copies`, `recoveries` or `standing`. */
+/** The ids of the backups that were found do not depend on `copies`, `awaited`, `recoveries` or `standing`. */
 export function restoredLedger(saved: Ledger, succession: Succession): RestoredLedger {
   const { former, heir, name, epoch, wall, found = null, standing } = succession;
   const ops: StoredOp[] = [];
@@ -91,7 +93,7 @@ export function restoredLedger(saved: Ledger, succession: Succession): RestoredL
 
 function* takeOver(
   view: View,
-  { heir, copies, dataKey, recoveries, networks = [] }: Succession,
+  { heir, copies, awaited: late, dataKey, recoveries, networks = [] }: Succession,
 ): Generator<Command> {
   for (const { peer, state } of view.members.values()) {
     if (state === 'member') yield { type: 'member.remove', peer, force: true };
@@ -116,7 +118,7 @@ function* takeOver(
       };
     const copy = copies.get(volume.id);
     if (copy === undefined) continue;
-    const recovery = recoveries?.get(volume.id);
+    const [recovery, awaited] = [recoveries?.get(volume.id), late?.get(volume.id)];
     yield {
       type: 'volume.recover',
       app: app.id,
@@ -124,6 +126,7 @@ function* takeOver(
       from: volume.place,
       to: { peer: heir.peer, copy },
       ...(recovery && { recovery }),
+      ...(awaited && { awaited }),
     };
   }
 }

@@ -6,6 +6,7 @@ import { needsRun } from '../../ledger/restore-points/points.ts';
 import type { View } from '../../ledger/view.ts';
 import { nextTick } from '../../dynos/schedule/schedule.ts';
 import { lastRunsWithFolders } from './folder-rules.ts';
+import { awaitingRun } from '../../ledger/volumes/awaited-volumes.ts';
 
 const FAILURES_KEPT = 10;
 
@@ -25,7 +26,7 @@ export function expiredOfSchedule(view: View, schedule: BackupSchedule): readonl
       keep,
     ).filter((run) => !spared.includes(run)),
     ...runs.filter((run) => run.point !== undefined && run.serial < newest && !needsRun(app, run)),
-  ];
+  ].filter((run) => awaitingRun(view, run.id) === undefined);
 }
 
 /** The cluster's backups have the same volume, so no snapshot need outlast its point. Other runs age with those backups. */

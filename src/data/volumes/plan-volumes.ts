@@ -10,6 +10,8 @@ import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
 import { isInTrash } from '../../ledger/apps/trash/trashed-apps.ts';
 import { hasSoundWriter } from '../live-copies/has-sound-writer.ts';
 import { isAwaitedVolume } from '../../ledger/apps/trash/awaited-data.ts';
+import { circleOf, isAwaited } from '../../ledger/volumes/awaited-volumes.ts';
+import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 
 /**
  * A copy of a volume on this peer's disk. A `live` copy can be mounted; an `arrived` copy was received and may become
@@ -101,7 +103,7 @@ export function planVolumes(
       if (busy.has(volume.id)) continue;
       const sources = isAwaitedVolume(app, volume) ? trashed : expiring;
       const first = fate === undefined ? [] : retrievals(volume, self, held, sources);
-      steps.push(...(first.length > 0 ? first : stepsFor(view, app.id, volume, self, held)));
+      steps.push(...(first.length > 0 ? first : stepsFor(view, app, volume, self, held)));
     }
   }
   for (const { volume, copy, state } of held) {
@@ -144,20 +146,24 @@ export function volumesAtRisk(
 
 function stepsFor(
   view: View,
-  app: AppId,
+  owner: App,
   volume: Volume,
   self: PeerId,
   held: readonly HeldCopy[],
 ): readonly VolumeStep[] {
   const { id, place, from, ready, hold } = volume;
+  const app = owner.id;
   const isLost = view.members.get(writerOf(volume))?.state === 'removed';
   if (!ready && isLost && from?.peer === self) return [{ tag: 'return', app, volume: id }];
   const adoption = adoptionOf(volume, held);
   if (adoption !== null) return [adoption];
   if (writerOf(volume) !== self) return [];
   if (ready) return hold === null ? [] : [{ tag: 'release', app, volume: id }];
-  const isHere = held.some((each) => each.volume === id && each.copy === place.copy);
-  if (isHere || from === null)
+  const isHere = (one: Volume): boolean =>
+    held.some((each) => each.volume === one.id && each.copy === one.place.copy);
+  const isMissing = ({ volume: one }: OwnedVolume): boolean => isAwaited(view, one) && !isHere(one);
+  if (volume.awaited !== undefined && circleOf(view, owner).some(isMissing)) return [];
+  if (isHere(volume) || from === null)
     return [{ tag: 'take', app, volume: id, copy: place.copy, isNew: from === null }];
   return [{ tag: 'return', app, volume: id }];
 }

@@ -12,6 +12,8 @@ import type { SlotVolume } from './types.ts';
 import { isRestoring } from '../../ledger/images/image-trial.ts';
 import { activeLinks } from '../../lib/limits/volume-links.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
+import { AWAITED_TEXT, awaitedBy } from '../../ledger/volumes/awaited-volumes.ts';
+import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 
 type Apps = Pick<View, 'members' | 'apps'>;
 
@@ -45,6 +47,11 @@ export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolu
         },
       ];
     })
+    .concat(
+      awaitedBy(view, app)
+        .filter((each) => mounted.every(({ volume }) => volume?.id !== each.volume.id))
+        .map(unmountedAwaited),
+    )
     .sort((a, b) => (`${a.volume}${a.path}` < `${b.volume}${b.path}` ? -1 : 1));
 }
 
@@ -81,6 +88,15 @@ function missing(share: VolumeShare): SlotVolume {
   return { volume, name: path, peer: '' as PeerId, copy: '', path, isShared: true, stopped };
 }
 
+/** Keeps the app's other process types stopped too. A worker could take the missing files for deleted ones. */
+function unmountedAwaited({ app, volume }: OwnedVolume): SlotVolume {
+  return { volume: volume.id, name: volume.name, ...volume.place, path: '', stopped: whyAwaited(app) };
+}
+
+function whyAwaited(owner: App): string {
+  return `${AWAITED_TEXT}. See \`kith volumes -a ${owner.name}\``;
+}
+
 function whyStopped(view: Apps, app: App, volume: Volume): string | null {
   const host = lostWith(view, volume);
   if (host !== null) {
@@ -90,6 +106,7 @@ function whyStopped(view: Apps, app: App, volume: Volume): string | null {
     const { found, hint } = lostVolumeText(app.name, volume.name, host, mirrorHostName(view, volume));
     return `${found}. ${hint}`;
   }
+  if (volume.awaited !== undefined) return whyAwaited(app);
   const taker = volume.mirror?.roles?.primary ?? volume.place;
   if (taker.copy !== volume.place.copy) {
     const stay = `kith volumes:replicate ${volume.name} --failover manual -a ${app.name}`;

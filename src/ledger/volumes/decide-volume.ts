@@ -122,13 +122,19 @@ export function moveVolume(
 /** Writes an ordinary move, which older agents understand. */
 export function recoverVolume(
   fold: Fold,
-  { app, volume: id, from, to, recovery }: CommandOf<'volume.recover'>,
+  { app, volume: id, from, to, recovery, awaited }: CommandOf<'volume.recover'>,
 ): readonly OpDraft[] {
   const { state, volume } = mustVolume(fold, app, id);
   mustBeAt(volume, from.peer);
   mustMember(fold, to.peer, `Cannot recover volume "${volume.name}"`);
   return [
-    moveDraft(app, id, state, { to, from: volume.place, cause: 'recovery', ...(recovery && { recovery }) }),
+    moveDraft(app, id, state, {
+      to,
+      from: volume.place,
+      cause: 'recovery',
+      ...(recovery && { recovery }),
+      ...(awaited && { awaited }),
+    }),
     ...(volume.home ? [homeDraft(app, id, state, { peer: to.peer, cause: 'chosen' })] : []),
   ];
 }

@@ -16,7 +16,7 @@ import type { Home } from './home-types.ts';
 import { lastCopies, NO_SUCCESSION, withMove, type Succession } from './succession.ts';
 import { returningPlaces } from './holders.ts';
 
-export type VolumeMove = Pick<OpBodyOf<'volume.move'>, 'to' | 'from' | 'recovery' | 'handover'>;
+export type VolumeMove = Pick<OpBodyOf<'volume.move'>, 'to' | 'from' | 'recovery' | 'awaited' | 'handover'>;
 
 /**
  * A volume's registers. `moved` and `hold` have a single writer at any time: the peer that has the volume according to
@@ -83,7 +83,7 @@ export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolum
     case 'volume.hold':
       return { ...state, hold: writtenBy(op, state.hold, body.why) };
     case 'volume.move': {
-      const { to, from, recovery, handover, isEcho } = body;
+      const { to, from, recovery, awaited, handover, isEcho } = body;
       const succession = withMove(state.succession, op.author, body);
       if (isEcho === true)
         return {
@@ -91,7 +91,13 @@ export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolum
           succession,
           echoes: writtenBy(op, state.echoes, body.cause === 'switch' ? from.copy : null),
         };
-      const value = { to, from, ...(recovery && { recovery }), ...(handover && { handover }) };
+      const value = {
+        to,
+        from,
+        ...(recovery && { recovery }),
+        ...(awaited && { awaited }),
+        ...(handover && { handover }),
+      };
       return { ...state, succession, moved: writtenBy(op, state.moved, value) };
     }
     case 'volume.ready': {
@@ -190,6 +196,7 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
       hold: hold?.value ?? null,
       heldBy: hold === undefined || hold.value === null ? null : hold.id,
       ...(recovery && { recovery }),
+      ...(moved?.value.awaited && !state.ready.has(place.copy) && { awaited: moved.value.awaited }),
       ...(wish && {
         replication: { ...wish.value, base, by: wish.id, ...(formerSecrets && { formerSecrets }) },
       }),

@@ -5,9 +5,11 @@ import { recoverCommand } from './recovery.ts';
 import { usersOf } from './shares.ts';
 import type { OwnedVolume } from './tied-volumes.ts';
 import type { VolumeHold } from './volume-types.ts';
+import { AWAITED_TEXT } from './awaited-volumes.ts';
 
 /** @throws PlatformError `conflict` if the volume cannot be held for this reason now */
 export function mustAllowHold(view: View, { app: owner, volume }: OwnedVolume, why: VolumeHold | null): void {
+  mustNotBeAwaited({ app: owner, volume });
   if (!volume.ready || (volume.hold !== null && why !== null)) {
     const found = volume.ready ? `a ${volume.hold} is in progress` : 'it is not ready on its host yet';
     throw new PlatformError('conflict', `Cannot copy volume "${volume.name}": ${found}`, {
@@ -31,4 +33,12 @@ export function mustAllowHold(view: View, { app: owner, volume }: OwnedVolume, w
       { hint: `Run \`kith ps:unpin ${pinned.type} -a ${pinned.app.name}\` first` },
     );
   }
+}
+
+/** @throws PlatformError `conflict` */
+export function mustNotBeAwaited({ app, volume }: OwnedVolume): void {
+  if (volume.awaited === undefined) return;
+  throw new PlatformError('conflict', `The volume "${volume.name}" of "${app.name}" ${AWAITED_TEXT}`, {
+    hint: `Try again when \`kith volumes:info ${volume.name} -a ${app.name}\` shows it as ready`,
+  });
 }

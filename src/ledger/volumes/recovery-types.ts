@@ -26,3 +26,9 @@ export type RecoveryPlan = {
 export type RecoveryProgress = 'locked' | DatabaseRecovery;
 
 export type Recovery = RecoveryPlan & { readonly isLocked: boolean };
+
+/** A run, and the checksum of its archive or the id of one of its snapshots. */
+export type AwaitedBackup = { readonly run: string; readonly file: string };
+
+/** What a restored cluster has yet to fetch for a volume. The first backup has the files, and the others add deleted ones. */
+export type Awaited = { readonly bytes: number; readonly backups: readonly AwaitedBackup[] };

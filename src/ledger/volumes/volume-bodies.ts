@@ -18,6 +18,9 @@ const database = z.object({
   stage: z.enum(['waiting', 'loaded', 'open']),
 });
 const recovery = z.object({ files: used, databases: z.array(database) }).optional();
+const awaited = z
+  .object({ bytes: count, backups: z.array(z.object({ run: text(100), file: text(100) })) })
+  .optional();
 const progress = z.union([z.literal('locked'), database]).optional();
 const handover = z
   .union([
@@ -82,6 +85,7 @@ export const volumeBodies: BodySchemas<VolumeBody> = {
     to: place,
     from: place,
     recovery,
+    awaited,
     handover,
     cause: z.string().max(50).optional(),
     isEcho: z.literal(true).optional(),

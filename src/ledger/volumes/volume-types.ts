@@ -1,6 +1,6 @@
 import type { AppId, BackupId, BlobId, OpId, PeerId, ProcessType, VolumeId } from '../../ids.ts';
 import type { Hlc } from '../hlc.ts';
-import type { Recovery, RecoveryPlan, RecoveryProgress } from './recovery-types.ts';
+import type { Awaited, Recovery, RecoveryPlan, RecoveryProgress } from './recovery-types.ts';
 import type { Replication, Roles } from './roles-types.ts';
 import type { Handover, Mirror, MirrorBody, MirrorCommand } from './mirror-types.ts';
 import type { Sealed } from '../values.ts';
@@ -69,6 +69,7 @@ export type VolumeBody =
       readonly to: VolumePlace;
       readonly from: VolumePlace;
       readonly recovery?: RecoveryPlan | undefined;
+      readonly awaited?: Awaited | undefined;
       readonly handover?: Handover | undefined;
       /** Only for the timeline: `recovery`, or the roles' cause in an echo. */
       readonly cause?: string | undefined;
@@ -165,6 +166,7 @@ export type VolumeCommand =
       readonly from: VolumePlace;
       readonly to: VolumePlace;
       readonly recovery?: RecoveryPlan;
+      readonly awaited?: Awaited;
     }
   /** Records a finished step of the recovery that made `copy`. */
   | {
@@ -249,6 +251,8 @@ export type Volume = {
   readonly hold: VolumeHold | null;
   /** The op that placed the current hold. */
   readonly heldBy: OpId | null;
+  /** Present until the files of a restored cluster's volume are back; see `awaited-volumes.ts`. */
+  readonly awaited?: Awaited;
   /** Present until all databases of a recovered server are open. */
   readonly recovery?: Recovery;
   /** `base` names the latest move. A restore or a move of the files ends the roles, which then begin anew. */

@@ -18,7 +18,7 @@ export function volumesAt(
 
 /** During a move, the previous peer still holds the files. A volume that was never ready is empty and has no holder. */
 function holderOf(volume: Volume): PeerId | null {
-  return volume.ready ? writerOf(volume) : (volume.from?.peer ?? null);
+  return volume.ready || volume.awaited !== undefined ? writerOf(volume) : (volume.from?.peer ?? null);
 }
 
 function nameOf({ app, volume }: { readonly app: App; readonly volume: Volume }): string {

@@ -71,12 +71,12 @@ async function host(stored: number[], runs: BackupRun[], schedules = [SCHEDULE])
     dropNote: async () => {},
     use: async () => {},
   };
-  const localPeer = { self: A, view: () => view, command };
+  const localPeer = { self: A, view: () => view, peers: () => [], command };
   const parts = {
     ...stage.parts,
     localPeer,
     dir: { path },
-    volumes: { drop: async () => {} },
+    volumes: { drop: async () => {}, runningRestores: async () => [] },
     resticWorkspace,
   } as never;
   const left = () => stored.filter((serial) => existsSync(join(root, 'snapshots', snapshot(serial))));
@@ -90,6 +90,13 @@ test('only good backups of the same schedule displace a backup, and only while t
   expect(left()).toContain(1);
   await removeExpired(parts, SCHEDULE, true);
   expect(left()).toEqual([2, 3, 4, 5, 6]);
+});
+
+test('a backup does not expire while a restore reads it', async () => {
+  const { parts, left } = await host([1, 2, 3, 4], [runOf(4), runOf(3), runOf(2), runOf(1)]);
+  const volumes = { drop: async () => {}, runningRestores: async () => [{ backup: '1' }] };
+  await removeExpired({ ...(parts as object), volumes } as never, SCHEDULE, true);
+  expect(left()).toEqual([1, 3, 4]);
 });
 
 test("a restore point's snapshot stays while the point needs it, or no newer backup exists", async () => {
@@ -255,7 +262,7 @@ test('WAL of a server that went back does not continue a span', async () => {
 
 test('a run deletes no backup until its outcome is recorded, nor without its target', async () => {
   const { parts, command, left } = await host([1, 2, 3], [runOf(3), runOf(2), runOf(1)]);
-  const volumes = { backup: fail, status: fail, drop: async () => {} };
+  const volumes = { backup: fail, status: fail, drop: async () => {}, runningRestores: async () => [] };
   const runner = new BackupRunner(
     { ...(parts as object), volumes, addons: { serverApp: () => null }, blobs: { write: fail } } as never,
     fail,

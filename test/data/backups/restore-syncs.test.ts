@@ -35,6 +35,7 @@ test('files from an earlier backup are synced before they count', async () => {
   const disk = new WatchedDisk({ 'restored/data/file': '', 'live/': '' });
   const parts = withoutRestic(disk);
   expect(await disk.steps(() => addDeletedFiles(parts, backup, 'volume' as never, disk.at('live')))).toEqual([
+    'syncfs restored',
     'rename restored/data/file live/file',
     'syncfs live',
   ]);

@@ -17,6 +17,8 @@ import { VolumeFolders } from '../../../agent/data/volumes/volume-folders.ts';
 import type { VolumeId } from '../../../src/ids.ts';
 import { FileBlobs } from '../../api/file-blobs.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import { readdir } from 'node:fs/promises';
 
 const VOLUME = '11111111-2222-4333-8444-555555555555' as VolumeId;
 const [C1, C2] = ['00000000000000c1', '00000000000000c2'] as const;
@@ -176,4 +178,22 @@ test('replaces a vanished folder, unless its disk may be unmounted', async () =>
   rmSync(dir.path, { recursive: true });
   mkdirSync(dir.path);
   expect(await isReplaced()).toBe(false);
+});
+
+test('an unfinished restore stays for a week, or while it is awaited, unless it fills the disk', async () => {
+  await using dir = await tempDir();
+  const folders = await VolumeFolders.open(dir.path);
+  const fail = (failure: Error, snapshot: string) =>
+    expect(
+      folders.receive(VOLUME, 'c'.repeat(16), () => Promise.reject(failure), snapshot.repeat(64)),
+    ).rejects.toBe(failure);
+  const left = () => readdir(join(dir.path, '.unfinished'));
+  await fail(new PlatformError('disk_full', 'full'), '1');
+  expect(await left()).toEqual([]);
+  for (const snapshot of ['1', '2']) await fail(new Error('unplugged'), snapshot);
+  const week = 7 * 24 * 3_600_000;
+  for (const now of [0, week]) await folders.sweep(now, [], () => true);
+  expect(await left()).toEqual([`${VOLUME}.${'2'.repeat(16)}`]);
+  await folders.sweep(week);
+  expect(await left()).toEqual([]);
 });

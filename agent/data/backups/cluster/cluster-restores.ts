@@ -14,8 +14,11 @@ import type { Recoveries } from '../recoveries.ts';
 import { awaitedServers, awaitsStack, loadingStep } from './loading-step.ts';
 import { originalWatch } from './original-cluster.ts';
 import { restoreCluster } from './restore-cluster.ts';
-import { readRestoreRecord, writeRestoreRecord } from './restore-record.ts';
+import { type RestoreRecord, changeRestoreRecord, readRestoreRecord } from './restore-record.ts';
 import { SiteClient } from '../sites/site-client.ts';
+import { awaitedHere, fetchLateVolumes } from './late-volumes.ts';
+import { describeFetched } from '../../../../src/api/data/running-restore.ts';
+import { listSome } from '../../../../src/lib/text/list-some.ts';
 
 type Notes = Promise<readonly string[]>;
 
@@ -30,6 +33,7 @@ export class ClusterRestores {
   readonly #parts: BackupParts;
   readonly #recoveries: Recoveries;
   #step: string | null = null;
+  #isLoaded = false;
   #loading: Notes | null = null;
   #running: { readonly source: string | null; readonly notes: Notes } | null = null;
 
@@ -62,8 +66,15 @@ export class ClusterRestores {
 
   step(): string | null {
     const { localPeer } = this.#parts;
-    if (this.#loading !== null) return loadingStep(localPeer.view(), localPeer.peers(), localPeer.self);
-    return this.#running === null ? null : this.#step;
+    if (this.#loading === null && this.#running === null) return null;
+    const [fetched] = this.#parts.volumes.restores.running().filter(({ backup }) => backup !== null);
+    const progress = fetched && describeFetched(fetched.doneBytes, fetched.totalBytes, fetched.secondsLeft);
+    if (this.#loading === null) return progress === undefined ? this.#step : `${this.#step}, ${progress}`;
+    const awaited = awaitedHere(this.#parts);
+    const current = awaited.find(({ volume }) => volume.id === fetched?.volume);
+    if (current === undefined) return loadingStep(localPeer.view(), localPeer.peers(), localPeer.self);
+    const waiting = listSome([...new Set(awaited.map(({ app }) => app.name))]);
+    return `fetching "${current.volume.name}" of "${current.app.name}", ${progress} (not started yet: ${waiting})`;
   }
 
   /** Call at the agent's start. */
@@ -79,17 +90,28 @@ export class ClusterRestores {
         withinMs: UNTIL_STUCK,
         run: () => this.finish(record.source),
       });
+      // An app that was destroyed while it waited may return from the trash.
+      chores.keep({
+        name: 'finish the restore of an app',
+        work: WORK,
+        retry: RETRY,
+        withinMs: UNTIL_STUCK,
+        isDue: () => this.#isLoaded && awaitedHere(this.#parts).length > 0,
+        run: () => this.finish(record.source),
+      });
     };
     chores.keep({ name: 'read the record of a restore', run });
   }
 
   /** Null unless this host has restored its cluster from that source. */
-  async finish(source: string | null): Promise<readonly string[] | null> {
+  async finish(source: string | null, isPartial = false): Promise<readonly string[] | null> {
     const record = await readRestoreRecord(this.#parts);
     if (record === null || record.source !== source) return null;
+    if (isPartial) await changeRestoreRecord(this.#parts, () => ({ isPartial }));
     this.#loading ??= this.#load().finally(() => (this.#loading = null));
     try {
       const notes = await this.#loading;
+      this.#isLoaded = true;
       this.#parts.setbacks.succeeded(WORK);
       return notes;
     } catch (error) {
@@ -107,7 +129,23 @@ export class ClusterRestores {
     const parts = this.#parts;
     // Another attempt may have ended since the caller read the record.
     const record = await readRestoreRecord(parts);
-    if (record?.isFinished !== false) return record?.notes ?? [];
+    if (record === null) return [];
+    if (record.isFinished && awaitedHere(parts).length === 0) return record.notes;
+    const note = (...texts: readonly string[]): Promise<void> =>
+      changeRestoreRecord(parts, ({ notes }) => ({ notes: [...new Set(notes.toSpliced(2, 0, ...texts))] }));
+    const isPartial = async (): Promise<boolean> => (await readRestoreRecord(parts))?.isPartial === true;
+    // Small apps need their databases long before the last volume.
+    const results = await Promise.allSettled([
+      fetchLateVolumes(parts, { isPartial, note }),
+      record.isFinished ? null : this.#loadDatabases(record).then((loaded) => note(...loaded)),
+    ]);
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
+    await changeRestoreRecord(parts, () => ({ isFinished: true }));
+    return (await readRestoreRecord(parts))?.notes ?? [];
+  }
+
+  async #loadDatabases(record: RestoreRecord): Notes {
+    const parts = this.#parts;
     const { localPeer, closing } = parts;
     const hasStack = (): boolean => !awaitsStack(localPeer.view(), localPeer.peers(), localPeer.self);
     if (!hasStack() && !(await localPeer.when(hasStack, { withinMs: STACK_MS, signal: closing })))
@@ -117,7 +155,7 @@ export class ClusterRestores {
     const loaded: string[] = [];
     for (const owned of allVolumes(parts.localPeer.view())) {
       const ref = { app: owned.app.id, volume: owned.volume.id };
-      if (writerOf(owned.volume) !== parts.localPeer.self) continue;
+      if (writerOf(owned.volume) !== parts.localPeer.self || owned.volume.awaited !== undefined) continue;
       if (owned.volume.recovery === undefined) await untilReady(parts, owned);
       else {
         // The agent's restart has cut the link.
@@ -134,8 +172,6 @@ export class ClusterRestores {
             hint: `See \`kith logs -a ${name}\`, then repeat the restore. To do without the server, first run \`kith ps:scale server=0 -a ${name}\``,
           },
         );
-    const notes = [...new Set(record.notes.toSpliced(2, 0, ...loaded))];
-    await writeRestoreRecord(parts, { ...record, notes, isFinished: true });
-    return notes;
+    return loaded;
   }
 }

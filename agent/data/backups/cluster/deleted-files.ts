@@ -10,12 +10,32 @@ import { unlessMissing } from '../../../lib/files/disk.ts';
 import { filesOf } from '../copies/unpack-copy.ts';
 import type { BackupParts } from '../parts.ts';
 import { type Restic, withRestic, locateSnapshot } from '../restic/restic.ts';
-import { includeFlag } from '../restic/restore-snapshot.ts';
+import { includeFlag } from '../restic/patterns.ts';
+import type { FillFolder } from '../../../../src/interfaces/volumes.ts';
 
 /** A journal from another instant corrupts its database, and an old lock blocks its program. */
 const TRANSIENT = /(-(wal|shm|journal)|\.(lock|lck|pid))$/;
 /** Keeps restic's command line below the kernel's limit. */
 const PATHS_MAX = 400;
+
+/** Writes a volume's files, and adds those that only the `earlier` backups have. `onReading` receives each backup as its turn comes. */
+export function filesWithDeleted(
+  parts: BackupParts,
+  volume: VolumeId,
+  files: StoredBackup | null,
+  earlier: readonly StoredBackup[],
+  onReading: (backup: StoredBackup) => unknown,
+): FillFolder {
+  return async (dir, onBytes, work) => {
+    if (files === null) return;
+    onReading(files);
+    await filesOf(parts, scheduledCopy(files), volume)(dir, onBytes, work);
+    for (const each of earlier) {
+      onReading(each);
+      await addDeletedFiles(parts, each, volume, dir);
+    }
+  };
+}
 
 /** Adds the files of an earlier backup that `into` lacks. It replaces nothing, and follows no symbolic link. */
 export async function addDeletedFiles(
@@ -39,6 +59,8 @@ export async function addDeletedFiles(
     await disarm(scratch.path);
   }
   if ((await readdir(scratch.path)).length === 0) return;
+  // `into` may outlast a power cut, so it must get only complete files.
+  await syncFileSystem(scratch.path);
   await moveMissing(join(scratch.path, snapshot?.folder ?? ''), into);
   await syncFileSystem(into);
 }

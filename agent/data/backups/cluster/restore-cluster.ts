@@ -2,9 +2,11 @@
  * A restore only reads its target, and prepares everything beside the running, empty cluster:
  *
  * 1. Unpack the archive of the cluster, and add the other backups in the target to its ledger (search-target.ts).
- * 2. Choose the source of each volume and database (src/data/backups/plan-restore.ts), and unpack the volumes (restore-data.ts).
+ * 2. Choose the source of each volume and database (src/data/backups/plan-restore.ts), and unpack the database servers
+ *    and the smallest volumes (restore-data.ts).
  * 3. Look for the original cluster (original-cluster.ts), and switch to the new ledger in one atomic step.
- * 4. After the agent's restart, load the databases like those of any recovered server (cluster-restores.ts).
+ * 4. After the agent's restart, load the databases like those of any recovered server (cluster-restores.ts), and fetch
+ *    the other volumes in order of size (late-volumes.ts).
  */
 import { randomBytes } from 'node:crypto';
 import { utimes } from 'node:fs/promises';
@@ -113,7 +115,16 @@ export async function restoreCluster(
       ? { copies: unpacked.copies }
       : await restoreData(
           parts,
-          { view, listing, own, inline: unpacked.copies, wantsNewest, isPartial: asked.isPartial, onStep },
+          {
+            view,
+            listing,
+            own,
+            inline: unpacked.copies,
+            isUploaded: name === null,
+            wantsNewest,
+            isPartial: asked.isPartial,
+            onStep,
+          },
           undo,
           notes,
         );
@@ -140,6 +151,7 @@ export async function restoreCluster(
     hosts: unpacked.hosts,
     ...(listing?.target.type === 'site' && { site: listing.target.name }),
     notes: all,
+    isPartial: asked.isPartial,
     isFinished: false,
   });
   await parts.adopt(

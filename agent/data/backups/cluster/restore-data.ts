@@ -5,23 +5,26 @@ import type { Succession } from '../../../../src/data/backups/restored-ledger.ts
 import { explain } from '../../../../src/errors.ts';
 import type { Period } from '../../../../src/data/wal-history/span-types.ts';
 import type { VolumeId } from '../../../../src/ids.ts';
-import type { FillFolder } from '../../../../src/interfaces/volumes.ts';
 import { scheduledCopy } from '../../../../src/ledger/backups/copies.ts';
 import { isSamePlace } from '../../../../src/ledger/backups/describe-backup.ts';
 import { snapshotsOf } from '../../../../src/ledger/backups/snapshots.ts';
 import { isPointSchedule } from '../../../../src/ledger/backups/point-schedules.ts';
-import { storedBackups } from '../../../../src/ledger/backups/stored-backups.ts';
+import { type StoredBackup, storedBackups } from '../../../../src/ledger/backups/stored-backups.ts';
 import { keepsHistory } from '../../../../src/ledger/wal-history/history-duties.ts';
 import type { View } from '../../../../src/ledger/view.ts';
 import { VolumeAbsent } from '../copies/read-copy.ts';
-import { filesOf } from '../copies/unpack-copy.ts';
+import { originOf } from '../copies/unpack-copy.ts';
 import { StoreFiles } from '../wal-history/store-files.ts';
 import { readCatalogue } from '../wal-history/store-keeper.ts';
 import { type BackupParts, POSTGRESQL_SERVICE, serversIn } from '../parts.ts';
-import { addDeletedFiles } from './deleted-files.ts';
+import { filesWithDeleted } from './deleted-files.ts';
 import { type Listing, unreadable } from './search-target.ts';
 import { takeBlob } from './unpack-cluster.ts';
 import { blobsInSnapshot } from './whole-archive.ts';
+import { lateVolumes } from '../../../../src/data/backups/restore-order.ts';
+import type { Awaited } from '../../../../src/ledger/volumes/recovery-types.ts';
+import { measureSnapshot } from '../restic/continue-restore.ts';
+import { locateSnapshot, withRestic } from '../restic/restic.ts';
 
 /** Receives what the restore is doing, for the user. */
 export type OnStep = (step: string) => void;
@@ -33,18 +36,19 @@ export type DataRestore = {
   /** The name of the cluster's archive, and the staged copies of the volumes in it. */
   readonly own: string;
   readonly inline: ReadonlyMap<VolumeId, string>;
+  readonly isUploaded: boolean;
   readonly wantsNewest: boolean;
   readonly isPartial: boolean;
   readonly onStep: OnStep;
 };
 
-/** Stages the blobs and volumes from a target. Complete volumes outlast a failure, so that a repeat skips them. */
+/** Stages the blobs and the early volumes from a target, and names the sources of the late ones. What has arrived outlasts a failure. */
 export async function restoreData(
   parts: BackupParts,
   asked: DataRestore,
   undo: AsyncDisposableStack,
   notes: string[],
-): Promise<Pick<Succession, 'copies' | 'recoveries'>> {
+): Promise<Pick<Succession, 'copies' | 'awaited' | 'recoveries'>> {
   const { view, listing, inline, wantsNewest, isPartial, onStep } = asked;
   const backups = storedBackups(view).filter(
     ({ schedule }) => isSamePlace(schedule.target, listing.target) && !isPointSchedule(schedule),
@@ -71,20 +75,18 @@ export async function restoreData(
     history: await historyIn(parts, asked, notes),
   };
   const staged = new Map([...inline].map(([volume, copy]) => [copy, volume]));
-  const stage = async ({ app, volume, files, earlier }: VolumeRestore): Promise<string | null> => {
+  const stage = async (planned: VolumeRestore): Promise<string | null> => {
+    const { app, volume, files, earlier } = planned;
     const ready = files === own ? inline.get(volume.id) : undefined;
     if (ready !== undefined && earlier.length === 0) return ready;
     let reading = files;
-    const key = [parts.localPeer.self, volume.id, ...[files, ...earlier].map((each) => each?.file.sha256)];
     try {
-      const fill: FillFolder = async (dir) => {
-        const step = `fetching "${volume.name}" of "${app.name}"`;
-        const onBytes = (bytes: number): void => onStep(withSize(step, bytes));
-        onStep(step);
-        if (files !== null) await filesOf(parts, scheduledCopy(files), volume.id)(dir, onBytes);
-        for (reading of earlier) await addDeletedFiles(parts, reading, volume.id, dir);
-      };
-      return await parts.volumes.restores.stage(volume.id, fill, hash('sha256', key.join()).slice(0, 16));
+      onStep(`fetching "${volume.name}" of "${app.name}"`);
+      return await parts.volumes.restores.stage(
+        volume.id,
+        filesWithDeleted(parts, volume.id, files, earlier, (backup) => (reading = backup)),
+        { ...(files && originOf(scheduledCopy(files), volume.id)), copy: copyName(parts, planned) },
+      );
     } catch (cause) {
       parts.closing.throwIfAborted();
       if (reading === null) throw cause;
@@ -101,8 +103,19 @@ export async function restoreData(
   for (;;) {
     const plan = planRestore(sources);
     const copies = new Map<string, string>();
+    const sizes = new Map<VolumeId, number>();
+    for (const each of plan.volumes) sizes.set(each.volume.id, await sizeOf(parts, each, own, onStep));
+    const late = lateVolumes(view, plan.volumes, ({ volume }) => sizes.get(volume.id) ?? 0);
+    const awaited = new Map<string, Awaited>();
     for (const each of plan.volumes) {
-      const copy = await stage(each);
+      const { volume, files, earlier } = each;
+      const sources = files === null ? [] : [files, ...earlier];
+      // The restored ledger forgets an uploaded archive, and the volumes in an archive are unpacked already.
+      const canWait =
+        files !== own && !(asked.isUploaded && sources.some(({ run }) => run.id === own.run.id));
+      const backups = canWait ? sources.map(({ run, file }) => ({ run: run.id, file: file.sha256 })) : [];
+      if (late.has(volume.id)) awaited.set(volume.id, { bytes: sizes.get(volume.id) ?? 0, backups });
+      const copy = late.has(volume.id) && canWait ? copyName(parts, each) : await stage(each);
       if (copy === null) break;
       copies.set(each.volume.id, copy);
       staged.set(copy, each.volume.id);
@@ -111,8 +124,30 @@ export async function restoreData(
     for (const [copy, volume] of staged)
       if (copies.get(volume) !== copy) await parts.volumes.restores.unstage(volume, copy);
     notes.push(...plan.notes);
-    return { copies, recoveries: plan.recoveries };
+    return { copies, awaited, recoveries: plan.recoveries };
   }
+}
+
+function copyName({ localPeer }: BackupParts, { volume, files, earlier }: VolumeRestore): string {
+  const key = [localPeer.self, volume.id, ...[files, ...earlier].map((each) => each?.file.sha256)];
+  return hash('sha256', key.join()).slice(0, 16);
+}
+
+/** Zero if nothing is left to fetch. Also if the backup cannot be read, so that it is tried early. */
+async function sizeOf(
+  parts: BackupParts,
+  { app, volume, files }: VolumeRestore,
+  own: StoredBackup,
+  onStep: OnStep,
+): Promise<number> {
+  if (files === null || files === own) return 0;
+  // An older archive of the cluster may lack the volume.
+  if (files.file.restic === undefined)
+    return files.schedule.subject.type === 'cluster' ? 0 : files.file.bytes;
+  if (files.file.bytes > 0) return files.file.bytes;
+  onStep(`measuring "${volume.name}" of "${app.name}"`);
+  const { repository, id } = locateSnapshot(files);
+  return withRestic(parts, repository, parts.closing, (restic) => measureSnapshot(restic, id)).catch(() => 0);
 }
 
 async function historyIn(

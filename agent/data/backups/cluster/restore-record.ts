@@ -7,6 +7,7 @@ import type { BackupParts } from '../parts.ts';
 import { hostsShape } from './unpack-cluster.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
+import { Semaphore } from '../../../lib/waiting/semaphore.ts';
 
 const FILE = 'restored.json';
 const shape = z.object({
@@ -18,6 +19,7 @@ const shape = z.object({
   /** The backup site from which the databases are loaded. */
   site: z.string().optional(),
   notes: z.array(z.string()),
+  isPartial: z.boolean().optional(),
   isFinished: z.boolean(),
 });
 
@@ -28,6 +30,18 @@ type Reader = Pick<BackupParts, 'dir'> & { readonly localPeer: Pick<BackupParts[
 
 export async function writeRestoreRecord({ dir }: BackupParts, record: RestoreRecord): Promise<void> {
   await replaceFile(join(dir.path, FILE), JSON.stringify(record));
+}
+
+const turns = new Semaphore(1);
+
+export function changeRestoreRecord(
+  parts: BackupParts,
+  change: (record: RestoreRecord) => Partial<RestoreRecord>,
+): Promise<void> {
+  return turns.run(parts.closing, async () => {
+    const record = await readRestoreRecord(parts);
+    if (record !== null) await writeRestoreRecord(parts, { ...record, ...change(record) });
+  });
 }
 
 /** Null unless this host has restored its present cluster. */

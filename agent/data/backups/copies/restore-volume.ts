@@ -11,7 +11,7 @@ import { askBackupPeer } from '../backup-service.ts';
 import { type BackupParts, RESTIC_MS, isPeerAlive, ownedVolume } from '../parts.ts';
 import { spool } from '../temporary-blob.ts';
 import { readCopy } from './read-copy.ts';
-import { filesOf, pathOf } from './unpack-copy.ts';
+import { filesOf, originOf, pathOf } from './unpack-copy.ts';
 
 /** A peer whose agent has just restarted is redialled within this time. */
 const LINK_MS = 10_000;
@@ -68,7 +68,7 @@ export async function restoreHere(
   const key = 'blob' in source ? source.blob : source.id;
   await changeAndMirror(parts, ref, () =>
     path === null
-      ? restores.replaceAll(ref, key, filesOf(parts, source, ref.volume))
+      ? restores.replaceAll(ref, key, filesOf(parts, source, ref.volume), originOf(source, ref.volume))
       : restores.replacePaths(ref, `${key} ${path}`, pathOf(parts, source, ref.volume, path)),
   );
 }

@@ -4,12 +4,13 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { VolumeId } from '../../../../src/ids.ts';
 import type { DataSource } from '../../../../src/interfaces/backups.ts';
-import type { FillFolder } from '../../../../src/interfaces/volumes.ts';
+import type { FillFolder, Origin } from '../../../../src/interfaces/volumes.ts';
 import { notInBackup, PathAbsent, unpackArchive } from '../../lib/volume-tar.ts';
 import { entryIn } from '../../lib/entry-in.ts';
 import type { BackupParts } from '../parts.ts';
 import { restoreSnapshot } from '../restic/restore-snapshot.ts';
 import { readCopy, snapshotIn } from './read-copy.ts';
+import { isTarSnapshot } from '../restic/tar-snapshot.ts';
 
 /** A database opened with a journal from another instant is corrupt. https://www.sqlite.org/howtocorrupt.html */
 export const SQLITE = { magic: 'SQLite format 3\0', journals: ['-wal', '-journal'], index: '-shm' };
@@ -21,9 +22,9 @@ export function filesOf(
   volume: VolumeId | null,
   path: string | null = null,
 ): FillFolder {
-  return async (into, onBytes) => {
+  return async (into, onBytes, work) => {
     const snapshot = snapshotIn(source, volume);
-    if (snapshot !== undefined) return restoreSnapshot(parts, snapshot, { into, path, onBytes });
+    if (snapshot !== undefined) return restoreSnapshot(parts, snapshot, { into, path, onBytes, work });
     try {
       await unpackArchive(readCopy(parts, source, volume), into, onBytes, path);
     } catch (error) {
@@ -34,6 +35,13 @@ export function filesOf(
       await unpackArchive(readCopy(parts, source, volume), into, onBytes);
     }
   };
+}
+
+/** Names a copy for the restore that reads it. Only the restore of a restic snapshot of files can continue after a failure. */
+export function originOf(source: DataSource, volume: VolumeId): Origin {
+  const stored = snapshotIn(source, volume);
+  const snapshot = stored === undefined || isTarSnapshot(stored) ? null : stored.file.sha256;
+  return { backup: 'id' in source ? source.id : null, snapshot };
 }
 
 /** Writes one file or folder, and returns the paths that belong together: a SQLite database has its journals. */

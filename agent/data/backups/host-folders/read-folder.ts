@@ -23,7 +23,7 @@ import type { BackupParts } from '../parts.ts';
 import { makeSnapshot } from '../restic/make-snapshot.ts';
 import { openFiles } from '../restic/open-files.ts';
 import type { Repository } from '../restic/repository-files.ts';
-import { literalPattern } from '../restic/restore-snapshot.ts';
+import { literalPattern } from '../restic/patterns.ts';
 import { removeUnrecorded } from '../restic/upkeep.ts';
 import type { BackupJob } from '../running-backups.ts';
 import type { FolderReading, ReadOrder } from './folder-service.ts';

@@ -38,6 +38,7 @@ const nodeShape = z.object({
   uid: z.number().default(0),
   gid: z.number().default(0),
   mode: z.number().default(0),
+  ctime: z.string().default(''),
 });
 
 export type SnapshotNode = z.infer<typeof nodeShape>;

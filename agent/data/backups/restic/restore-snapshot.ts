@@ -8,6 +8,9 @@ import type { BackupParts } from '../parts.ts';
 import { type Restic, type StoredSnapshot, withRestic, locateSnapshot } from './restic.ts';
 import { ResticDamage } from './run-restic.ts';
 import { isTarSnapshot, readTarSnapshot } from './tar-snapshot.ts';
+import { type RunRestore, continueRestore } from './continue-restore.ts';
+import type { OnFilled } from '../../../../src/interfaces/volumes.ts';
+import { includeFlag } from './patterns.ts';
 
 const VERSION_WITH_SPARSE = 15;
 
@@ -18,56 +21,63 @@ export type SnapshotRestore = {
   readonly path: string | null;
   /** Limits a restore without `path` to these. One that the backup lacks is skipped. */
   readonly only?: readonly string[];
-  /** Receives the total bytes fetched so far. */
-  readonly onBytes?: ((bytes: number) => void) | undefined;
+  readonly onBytes?: OnFilled | undefined;
+  /** See `FillFolder`. Only the restore of a whole volume uses it. */
+  readonly work?: string | undefined;
 };
 
 /** Restores a restic backup on this host, and syncs it to disk. It may take days, and fails only if it stalls. */
 export async function restoreSnapshot(
   parts: BackupParts,
   backup: StoredSnapshot,
-  { into, path, only = [], onBytes }: SnapshotRestore,
+  { into, path, only = [], onBytes, work }: SnapshotRestore,
 ): Promise<void> {
   if (isTarSnapshot(backup))
     return unpackArchive(readTarSnapshot(parts, backup), into, (bytes) => onBytes?.(bytes), path);
   const { repository, id, folder } = locateSnapshot(backup);
   const wanted = join('/', folder, join('/', path ?? ''));
-  let fetched = 0;
-  const afterRead = (bytes: number): void => {
-    fetched += bytes;
-    onBytes?.(fetched);
-  };
-  const restore = async (restic: Restic, signal: AbortSignal): Promise<void> => {
-    const args = ['restore', id, `--target=${into}`];
-    if (path !== null) args.push(includeFlag(wanted));
-    args.push(...only.map((each) => includeFlag(join('/', folder, each))));
-    if (restic.version >= VERSION_WITH_SPARSE) args.push('--sparse');
-    try {
-      await restic.run(args, { afterRead });
-    } catch (error) {
-      if (signal.aborted || error instanceof ResticDamage || (await exists(join(into, folder)))) throw error;
-      // A full, read-only or locked target must not prevent a restore. restic verifies all that it reads.
-      await restic.run([...args, '--no-lock'], { afterRead });
-    }
+  const continues = work !== undefined && path === null && only.length === 0;
+  const restoreWith = async (restic: Restic, signal: AbortSignal): Promise<void> => {
+    const restore = restorer(restic, id, signal);
+    if (continues) return continueRestore(restic, backup, { into, work, restore, onBytes });
+    let fetched = 0;
+    const afterRead = (bytes: number): void => {
+      fetched += bytes;
+      onBytes?.(fetched);
+    };
+    const args = [
+      `--target=${into}`,
+      ...(path === null ? only : [path]).map((each) => includeFlag(join('/', folder, join('/', each)))),
+    ];
+    await restore(args, afterRead, async () => !(await exists(join(into, folder))));
   };
   // Data is compressed and stored once, so the bytes fetched say little about the bytes written.
-  await new RoomKeeper(into).watch((full) => {
+  await new RoomKeeper(continues ? work : into).watch((full) => {
     const signal = AbortSignal.any([parts.closing, full]);
-    return withRestic(parts, repository, signal, (restic) => restore(restic, signal));
+    return withRestic(parts, repository, signal, (restic) => restoreWith(restic, signal));
   });
-  if (!(await exists(join(into, wanted)))) throw notInBackup(path ?? '/');
-  await lift(into, folder);
+  if (!continues) {
+    if (!(await exists(join(into, wanted)))) throw notInBackup(path ?? '/');
+    await lift(into, folder);
+  }
   await disarm(into);
   await syncFileSystem(into);
 }
 
-/** restic lists each byte that is not UTF-8 as U+FFFD, and silently skips a pattern that matches nothing. */
-export function includeFlag(path: string): string {
-  return `--include=${literalPattern(path).replaceAll('\uFFFD', '?')}`;
-}
-
-export function literalPattern(path: string): string {
-  return path.replaceAll(/[\\*?[]/g, '\\$&');
+function restorer(restic: Restic, id: string, signal: AbortSignal): RunRestore {
+  const flags = restic.version >= VERSION_WITH_SPARSE ? ['--sparse'] : [];
+  return async (args, afterRead, isUntouched) => {
+    const run = (): Promise<void> => restic.run(['restore', id, ...args, ...flags], { afterRead });
+    try {
+      await run();
+    } catch (error) {
+      if (signal.aborted || error instanceof ResticDamage || flags.includes('--no-lock')) throw error;
+      if (!(await isUntouched())) throw error;
+      // A full, read-only or locked target must not prevent a restore. restic verifies all that it reads.
+      flags.push('--no-lock');
+      await run();
+    }
+  };
 }
 
 /** Replaces a folder by its only child, which has the owner, mode and attributes of the volume's root. */

@@ -13,9 +13,9 @@ import { plainTar } from '../../lib/volume-tar.ts';
 import { readCopy, snapshotIn } from '../copies/read-copy.ts';
 import type { BackupParts, Chunks } from '../parts.ts';
 import { withRestic, locateSnapshot } from '../restic/restic.ts';
-import { includeFlag } from '../restic/restore-snapshot.ts';
 import { isTarSnapshot, readTarSnapshot } from '../restic/tar-snapshot.ts';
 import type { Limit } from './within-budget.ts';
+import { includeFlag } from '../restic/patterns.ts';
 
 export type Room = Limit & { readonly scratch: string; readonly signal: AbortSignal };
 export type Restored = {
