@@ -10,8 +10,8 @@ import { bytesOf, mustHavePhotos } from './photos.ts';
 
 /** Its name sorts after that of the library's app, and it is created later. */
 export const SMALL_APP = 'vault';
-/** The restore is cut when this share of the library's bytes has arrived. */
-const CUT_SHARE = 0.15;
+/** The restore is held after this share of the library's bytes, and cut after as much again. */
+const STEP_SHARE = 0.15;
 const NEW_ADDRESS = 50;
 
 /** Leaves only the USB disk, and starts an empty host in place of the first. */
@@ -31,26 +31,23 @@ export async function burn(library: LibraryLab): Promise<void> {
 /** Holds the restore in the middle of the library. The small app must serve then, and the library's app must not. */
 export async function restoreSmallApp(library: LibraryLab): Promise<void> {
   const { first } = library.lab;
-  const usedBytes = (): number => {
-    const { blocks, bfree, bsize } = statfsSync(library.disks.of(first));
-    return (blocks - bfree) * bsize;
-  };
-  const cutAt = usedBytes() + bytesOf(library.photos) * CUT_SHARE;
   let ended: string | null = null;
   void library.withPassphrase('cluster:restore', library.target).then(
     (said) => (ended = said),
     (error: unknown) => (ended = String(error)),
   );
-  await until('a part of the library', () => ended !== null || usedBytes() > cutAt, 5, JOB_MS);
-  if (ended !== null) throw new Error(`The restore ended before it could be cut: ${String(ended)}`);
-  for (const pid of pidsOf(first, 'restic')) signalIfRunning(pid, 'SIGSTOP');
+  await holdRestore(library, () => ended);
   const serves = (app: string): Promise<unknown> => library.askApp(app, 'visit', []);
   await until('the small app to serve before the library is back', () => serves(SMALL_APP), 500);
   mustBeSound('The small app', await library.askApp<Checked>(SMALL_APP, 'check', []));
   if (pidsOf(first, 'dyno').length > 1) throw new Error(`"${APP}" has started on a part of its files`);
 }
 
-export async function cutPower({ lab, disks }: LibraryLab): Promise<void> {
+/** The restore first goes on for a while, so that the cut loses files from the cache. */
+export async function cutPower(library: LibraryLab): Promise<void> {
+  const { lab, disks } = library;
+  for (const pid of pidsOf(lab.first, 'restic')) signalIfRunning(pid, 'SIGCONT');
+  await holdRestore(library, () => null);
   await lab.cutPower(lab.first);
   await disks.loseCache(lab.first);
   await lab.restorePower(lab.first);
@@ -69,4 +66,16 @@ export async function mustBeRestored(library: LibraryLab): Promise<void> {
   mustBeSound('The volume', checked);
   const { size } = new Set(library.clients.acks().map(({ id }) => id)).difference(new Set(checked.ids));
   if (size > 0) throw new Error(`The volume lacks ${size} acknowledged rows`);
+}
+
+/** Suspends restic once another share of the library has arrived. */
+async function holdRestore({ lab, disks, photos }: LibraryLab, ended: () => string | null): Promise<void> {
+  const usedBytes = (): number => {
+    const { blocks, bfree, bsize } = statfsSync(disks.of(lab.first));
+    return (blocks - bfree) * bsize;
+  };
+  const enough = usedBytes() + bytesOf(photos) * STEP_SHARE;
+  await until('a part of the library', () => ended() !== null || usedBytes() > enough, 5, JOB_MS);
+  if (ended() !== null) throw new Error(`The restore ended before it could be cut: ${ended()}`);
+  for (const pid of pidsOf(lab.first, 'restic')) signalIfRunning(pid, 'SIGSTOP');
 }

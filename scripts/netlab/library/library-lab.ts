@@ -34,8 +34,8 @@ export const PASSPHRASE = 'a made-up passphrase';
 const VISIT_MS = 200;
 /** The hosts are at rest when they use less than a tenth of a core for this long. */
 const REST_MS = 2_000;
-/** A build needs 1 GiB free, but a third of such a disk is its reserve. With Docker, Kith also stores the stack for the backup of the cluster. */
-const SYSTEM_BYTES_MIN = { process: 1.3e9, docker: 2e9 } as const;
+/** A build needs 1 GiB free, but a third of such a disk is its reserve. */
+const SYSTEM_BYTES_MIN = 1.3e9;
 
 /** The app of `FilesLab` with a photo library in its volume, on hosts whose system disks are too small for that. */
 export class LibraryLab extends FilesLab {
@@ -44,13 +44,10 @@ export class LibraryLab extends FilesLab {
   photos: Photos;
   readonly #visitors = new Clients('visits');
 
-  private constructor(lab: Lab, { files, hasDocker }: LibraryOptions) {
+  private constructor(lab: Lab, { files }: LibraryOptions) {
     super(lab, new Clients('notes'));
     this.photos = planPhotos(files);
-    this.systemBytes = Math.max(
-      bytesOf(this.photos) * 0.9,
-      SYSTEM_BYTES_MIN[hasDocker ? 'docker' : 'process'],
-    );
+    this.systemBytes = Math.max(bytesOf(this.photos) * 0.9, SYSTEM_BYTES_MIN);
   }
 
   /** Only the first host runs, until `addHost`. */

@@ -12,6 +12,7 @@ const SAMPLE_MS = 500;
 export class Meter implements Disposable {
   /** The most resident memory on one host. */
   peakBytes = 0;
+  /** Whether restic was at work at the last sample. */
   hasRestic = false;
   readonly #hosts: readonly LabHost[];
   /** By the pid at the top of each tree. Linux adds a child that has ended to its parent. */
@@ -54,7 +55,9 @@ export class Meter implements Disposable {
           readBytes: Math.max(readBytes, now.readBytes),
         });
         for (const { pid } of tree) residentBytes += counter(pid, 'status', 'VmRSS') * 1_024;
-        this.hasRestic ||= tree.some(({ pid }) => argsOf(pid)[0]?.endsWith('restic'));
+        this.hasRestic ||= tree.some(
+          ({ pid }) => argsOf(pid)[0]?.endsWith('restic') === true && !isSuspended(pid),
+        );
       }
       this.peakBytes = Math.max(this.peakBytes, residentBytes);
     }
@@ -65,6 +68,10 @@ export class Meter implements Disposable {
 function sum(list: readonly Used[]): Used {
   const total = (key: keyof Used): number => list.reduce((all, each) => all + each[key], 0);
   return { cpuMs: total('cpuMs'), readBytes: total('readBytes') };
+}
+
+function isSuspended(pid: number): boolean {
+  return textOrEmpty(`/proc/${pid}/stat`).includes(') T ');
 }
 
 function counter(pid: number, file: 'io' | 'status', name: string): number {
