@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { chmod, chown, mkdir, utimes, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Writable } from 'node:stream';
+import { callbackify } from 'node:util';
 import type { AddedFiles } from '../../../../src/data/backups/folder-batches.ts';
 import type { FolderBackup } from '../../../../src/ledger/backups/folder-backups.ts';
 import { mayChangeOwners } from '../../../lib/processes/capabilities.ts';
@@ -27,13 +28,13 @@ export async function addLargeFile(
   const [feed, over] = [randomUUID(), new AbortController()];
   const adding = calls.addFiles({ ...order, feed }).finally(() => over.abort());
   let sentBytes = 0;
-  const output = new Writable({
-    write(chunk: Buffer, _encoding, done): void {
-      sentBytes += chunk.length;
-      onBytes(sentBytes);
-      calls.feedFile(feed, chunk).then(() => done(), done);
-    },
-  }).on('error', () => undefined);
+  const send = (chunk: Buffer): Promise<void> => {
+    sentBytes += chunk.length;
+    onBytes(sentBytes);
+    return calls.feedFile(feed, chunk);
+  };
+  const output = new Writable({ write: (chunk: Buffer, _encoding, done) => callbackify(send)(chunk, done) });
+  output.on('error', () => undefined);
   const sending = withRestic(
     parts,
     repository,
