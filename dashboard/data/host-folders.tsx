@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import type { FolderResource } from '../../src/api/data/folder.ts';
-import { stateText } from '../../src/lib/reports/folder-state.ts';
+import { stateText } from '../../src/lib/reports/folder-state-text.ts';
 import { filesLink } from '../files/links.ts';
 import { api } from '../lib/api.ts';
 import { formatSize } from '../lib/format.ts';
@@ -29,14 +29,8 @@ export function HostFolders(): VNode | null {
               </div>
             )),
           Backups: ({ backups }) => (backups === true ? 'on' : 'off'),
-          'Last backup': ({ last_backup: last }) =>
-            last == null ? (
-              'never'
-            ) : (
-              <>
-                <Time at={last.created_at} /> <small>{formatSize(last.bytes)}</small>
-              </>
-            ),
+          'Last backup': ({ last_backup: last }) => (last == null ? 'never' : <Time at={last.created_at} />),
+          Size: ({ last_backup: last }) => last != null && formatSize(last.bytes),
           Actions: (folder) => mayAdminister() && <Actions folder={folder} />,
         }}
       />

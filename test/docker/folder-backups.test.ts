@@ -98,6 +98,15 @@ test('the search finds a deleted file, which can be downloaded and restored', as
   expect(fs.readFileSync(at('2026/may/cat.jpg'), 'utf8')).toBe('edited');
 });
 
+test('only admins may read the backups of a folder', async () => {
+  const { token } = await ash.json<{ token: string }>(['tokens:create', 'bob', '--role', 'member']);
+  const get = (path: string) =>
+    fetch(`${ash.api}/kith/${path}`, { headers: { authorization: `Bearer ${token}` } });
+  expect((await get(`file-sources/backup.${await lastId()}.folder.photos/entries`)).status).toBe(403);
+  expect(await (await get('file-sources')).json()).toMatchObject({ sources: [] });
+  expect(await (await get('file-search?name=jpg')).json()).toMatchObject({ total: 0 });
+});
+
 test('only a named path is overwritten', async () => {
   fs.writeFileSync(at('2025/dog.jpg'), 'edited');
   expect(

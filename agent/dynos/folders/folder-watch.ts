@@ -9,7 +9,7 @@
  */
 import type { Logger } from 'pino';
 import { PlatformError } from '../../../src/errors.ts';
-import { stateText, type FolderState } from '../../../src/lib/reports/folder-state.ts';
+import { stateText, type FolderState } from '../../../src/lib/reports/folder-state-text.ts';
 import { judgeSighting, type Found, type Sighting } from '../../../src/dynos/folders/sighting.ts';
 import type { HostFolders } from '../../../src/interfaces/host-folders.ts';
 import type { FolderPlace } from '../../../src/ledger/folders/folder-types.ts';

@@ -1,6 +1,6 @@
 import type { FolderResource } from '../../../src/api/data/folder.ts';
 import { restoreProgress, restoreSummary } from '../../../src/api/data/folder-words.ts';
-import { stateText } from '../../../src/lib/reports/folder-state.ts';
+import { stateText } from '../../../src/lib/reports/folder-state-text.ts';
 import type { Context } from '../line/context.ts';
 import type { Screen } from '../print/screen.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';

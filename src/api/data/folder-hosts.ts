@@ -1,7 +1,7 @@
 import { hostsLike, type FolderCheckResource } from './folder.ts';
 import { PlatformError } from '../../errors.ts';
 import type { FolderPlace } from '../../ledger/folders/folder-types.ts';
-import { stateText } from '../../lib/reports/folder-state.ts';
+import { stateText } from '../../lib/reports/folder-state-text.ts';
 
 export type HostCheck = FolderCheckResource & { readonly place: FolderPlace | null };
 

@@ -15,7 +15,7 @@ export type FolderResource = {
     readonly path: string;
     readonly mount_point: string;
     readonly file_system: string;
-    /** `ready`, or why dynos cannot use it there; see `src/lib/reports/folder-state.ts`. */
+    /** `ready`, or why dynos cannot use it there; see `src/lib/reports/folder-state-text.ts`. */
     readonly state: string;
   }[];
   /** The apps that mount it. */

@@ -7,7 +7,8 @@ import { hostOfTarget, shortBackupId } from '../../ledger/backups/describe-backu
 import { folderBackups, folderSchedules, takesFolders } from '../../ledger/backups/folder-backups.ts';
 import type { View } from '../../ledger/view.ts';
 import { isWithin } from '../../lib/limits/mount-paths.ts';
-import { stateOn, stateText } from '../../lib/reports/folder-state.ts';
+import { stateText } from '../../lib/reports/folder-state-text.ts';
+import { stateOn } from '../../lib/reports/folder-state.ts';
 
 /** A folder with less than this share of its bytes is more likely a bare mount point than a tidied library. */
 const REMAINING_SHARE_MIN = 0.1;

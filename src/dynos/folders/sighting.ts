@@ -1,7 +1,7 @@
 import type { FolderPlace } from '../../ledger/folders/folder-types.ts';
 import { isWithin } from '../../lib/limits/mount-paths.ts';
 import { mayBeFolder } from './folder-paths.ts';
-import type { FolderState } from '../../lib/reports/folder-state.ts';
+import type { FolderState } from '../../lib/reports/folder-state-text.ts';
 import { mountOf, parseMounts, unescapePath, type Mount } from './mount-table.ts';
 
 /** These keep their inode numbers, and the mount table shows which of their folders is mounted. */

@@ -1,31 +1,12 @@
 import type { PeerFacts } from '../../facts.ts';
 import type { ContainerRules } from '../../ledger/containers/container-of.ts';
 import { privilegesOf } from '../../ledger/containers/privileges.ts';
+import { stateText } from './folder-state-text.ts';
 
-const TEXTS = {
-  ready: 'is ready',
-  unchecked: 'has not been checked yet',
-  unlisted: 'has not been added',
-  missing: 'does not exist',
-  unmounted: 'is not mounted',
-  silent: 'does not respond',
-  unreadable: 'cannot be read',
-  redirected: 'now links to another place',
-  file: 'is not a folder',
-  reserved: 'belongs to the system or to Kith',
-  unreachable: 'cannot be checked',
-} as const;
-
-export type FolderState = keyof typeof TEXTS;
 export type LackedFolder = { readonly name: string; readonly state: string };
 
 type Host = Pick<PeerFacts, 'folders'>;
 type Rules = Pick<ContainerRules, 'privileges'> | null | undefined;
-
-/** Continues "The folder". Newer peers may report other states. */
-export function stateText(state: string): string {
-  return Object.hasOwn(TEXTS, state) ? TEXTS[state as FolderState] : `is ${state}`;
-}
 
 export function stateOn({ folders }: Host, name: string): string {
   if (folders === undefined) return 'unchecked';

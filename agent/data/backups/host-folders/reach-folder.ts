@@ -1,7 +1,7 @@
 import { getSystemErrorMap } from 'node:util';
 import type { Found } from '../../../../src/dynos/folders/sighting.ts';
 import { explain, PlatformError } from '../../../../src/errors.ts';
-import { stateText } from '../../../../src/lib/reports/folder-state.ts';
+import { stateText } from '../../../../src/lib/reports/folder-state-text.ts';
 import { deviceOf } from '../../../lib/files/device-of.ts';
 import { hasCode } from '../../../lib/files/system-calls.ts';
 import type { FileCalls } from '../folder-helper/file-calls.ts';

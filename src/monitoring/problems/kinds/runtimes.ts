@@ -2,7 +2,7 @@ import { EXPECTED_MS, HOST_ALARM } from '../alarm-rules.ts';
 import { DISK_FAULTS } from './shared.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
 import { listSome } from '../../../lib/text/list-some.ts';
-import { stateText } from '../../../lib/reports/folder-state.ts';
+import { stateText } from '../../../lib/reports/folder-state-text.ts';
 
 type Runtime = Given<'host' | 'message' | 'hint', { canBuild: boolean }>;
 /** `isWithheld`: the kernel has the controller, but the agent may not use it. */
