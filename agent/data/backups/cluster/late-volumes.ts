@@ -104,6 +104,15 @@ async function fetchVolume(
     const what = `${name} in ${backup.file.name}`;
     const listing = await listTarget(parts, target).catch(() => null);
     // An unplugged disk and a full one say nothing about the backup.
+    if (target.type === 'directory' && listing?.sizes.has(backup.file.name ?? '') !== true)
+      throw new PlatformError(
+        'unavailable',
+        `Cannot restore ${name}: "${target.path}" no longer has ${backup.file.name}`,
+        {
+          hint: 'Connect its disk, mount it at the same path, and repeat the command. The apps that are back keep running',
+          cause,
+        },
+      );
     const isDamage = listing?.sizes.has(backup.file.name ?? '') === true && !isFull(cause);
     if (isDamage && (await isPartial())) return note(`Cannot read ${what}: ${explain(cause)}`);
     throw new PlatformError('unavailable', `Cannot restore ${what}: ${explain(cause)}`, {
