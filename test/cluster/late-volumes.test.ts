@@ -47,8 +47,8 @@ async function states(app: string): Promise<readonly string[]> {
   return (await heir.call<VolumeResource[]>(`/kith/apps/${app}/volumes`)).map(({ state }) => state);
 }
 
-/** Hides or returns the file contents in a volume's repository. */
-function moveData(volume: string, from: string, to: string): void {
+/** Without its index, a repository has snapshots that cannot be read. */
+function moveIndex(volume: string, from: string, to: string): void {
   const [repository = ''] = globSync(join(nas, `kith-volume-${volume}-*.restic`));
   renameSync(join(repository, from), join(repository, to));
 }
@@ -71,7 +71,7 @@ test(
     await ash.kith(['backups:schedule', 'cluster', '--to', nas, ...without, ...LATER], SEALED);
     await ash.kith(['backups:run', schedule]);
     ash.kill();
-    for (const volume of ['library', 'reels']) moveData(volume, 'data', 'away');
+    for (const volume of ['library', 'reels']) moveIndex(volume, 'index', 'away');
 
     await heir.start();
     expect((await heir.tryKith(['cluster:restore', nas, '--real'], SEALED)).stderr).toContain('--partial');
@@ -99,7 +99,7 @@ test(
 );
 
 test('a repeat fetches the rest, and uses an older backup only with --partial', SLOW, async () => {
-  moveData('library', 'away', 'data');
+  moveIndex('library', 'away', 'index');
   const restore = ['cluster:restore', nas];
   await expect
     .poll(async () => (await heir.tryKith(restore, SEALED)).stderr, PATIENT)
