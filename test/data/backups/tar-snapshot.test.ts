@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { archiveEntries } from '../../../agent/data/backups/browsing/backup-listings.ts';
 import { readCopy } from '../../../agent/data/backups/copies/read-copy.ts';
 import { filesOf } from '../../../agent/data/backups/copies/unpack-copy.ts';
 import type { BackupParts, Chunks } from '../../../agent/data/backups/parts.ts';
@@ -12,7 +13,7 @@ import { withRestic } from '../../../agent/data/backups/restic/restic.ts';
 import { ResticDamage } from '../../../agent/data/backups/restic/run-restic.ts';
 import { makeTarSnapshot } from '../../../agent/data/backups/restic/tar-snapshot.ts';
 import { ResticWorkspace } from '../../../agent/data/backups/restic/workspace.ts';
-import { volumeTar } from '../../../agent/data/volumes/volume-archive.ts';
+import { tarOutput } from '../../../agent/lib/archives/folder-tar.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { DataSource } from '../../../src/interfaces/backups.ts';
 import { fileOfSnapshot } from '../../../src/ledger/backups/snapshots.ts';
@@ -20,6 +21,8 @@ import { tempDir } from '../../helpers/temp-dir.ts';
 import { clusterWithApp } from '../../ledger/builders.ts';
 
 const ROWS = randomBytes(24 * 1024 ** 2);
+// Like the free space in PostgreSQL's pages.
+for (let page = 0; page < ROWS.length; page += 8192) ROWS.fill(0, page + 300, page + 400);
 const dir = await tempDir();
 const { signal } = new AbortController();
 const [tree, stored] = [join(dir.path, 'tree'), join(dir.path, 'backups/r')];
@@ -57,17 +60,22 @@ test('a server that fails halfway leaves no snapshot', async () => {
 });
 
 test('sends only the changes, restores every byte, and fails on a damaged repository', async () => {
-  await backUp(volumeTar(tree));
-  await writeFile(join(tree, 'more'), 'new');
-  const snapshot = (await backUp(volumeTar(tree)))!;
-  // Each end of the file shares a chunk of up to 8 MiB with a header.
-  expect(snapshot.restic.sentBytes).toBeLessThan(17 * 1024 ** 2);
+  const tar = () => tarOutput(tree, ['--format=gnu', '--sort=name', '.']);
+  await backUp(tar());
+  await writeFile(join(tree, 'more'), randomBytes(100_000));
+  const snapshot = (await backUp(tar()))!;
+  expect(snapshot.restic.sentBytes).toBeLessThan(2 * 1024 ** 2);
   const backup = { schedule: repository, file: fileOfSnapshot(repository, snapshot) };
   const source = { kind: 'scheduled', stored: backup } as unknown as DataSource;
   const into = await mkdtemp(join(dir.path, 'into'));
   await filesOf(parts, source, null)(into, () => undefined);
   expect((await readFile(join(into, 'rows'))).equals(ROWS)).toBe(true);
   expect((await buffer(readCopy(parts, source, null))).toString('hex', 0, 4)).toBe('28b52ffd');
+  const names = await Array.fromAsync(
+    archiveEntries(readCopy(parts, source, null), signal),
+    ({ name }) => name,
+  );
+  expect(names).toEqual(['', 'more', 'rows']);
   await rm(join(stored, 'index'), { recursive: true });
   await expect(buffer(readCopy(parts, source, null))).rejects.toBeInstanceOf(ResticDamage);
 }, 60_000);

@@ -5,6 +5,7 @@
 import { basename } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { z } from 'zod';
+import { tarWithCuts } from '../../../../src/data/databases/tar-with-cuts.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { BlobId } from '../../../../src/ids.ts';
 import type { VolumeRef } from '../../../../src/interfaces/volumes.ts';
@@ -59,7 +60,7 @@ export function makeTarSnapshot(
       const tar = unread ?? (await open());
       if (tar === null) throw new PlatformError('unavailable', 'The server has stopped');
       [unread, seen.bytes] = [null, 0];
-      for await (const chunk of tar) {
+      for await (const chunk of tarWithCuts(tar)) {
         seen.bytes += chunk.length;
         yield chunk;
       }
