@@ -129,6 +129,22 @@ test('a restore follows no link out of the folder', async () => {
   expect(fs.readdirSync(outside)).toEqual([]);
 });
 
+test('a folder that is added empty serves no dyno and no backup until all of it is restored', async () => {
+  const good = await lastId();
+  const names = fs.readdirSync(photos, { recursive: true }).length;
+  fs.rmSync(photos, { recursive: true });
+  fs.mkdirSync(photos);
+  const added = await ash.json<FolderResource>(['folders:add', 'photos', photos, '--peer', 'birch']);
+  expect(added.warnings?.join()).toContain(`kith backups:restore ${good} --folder photos`);
+  await expect.poll(folder, WAIT).toMatchObject({ hosts: [{ state: 'unfilled' }] });
+  writeFiles(photos, { first: 'a restore that was cut' });
+  await ash.kith(['folders:add', 'photos', photos, '--peer', 'birch']);
+  expect((await backUp()).error).toContain('waits for the restore of its files');
+  await restore();
+  await expect.poll(folder, WAIT).toMatchObject({ hosts: [{ state: 'ready' }] });
+  expect(fs.readdirSync(photos, { recursive: true }).length).toBeGreaterThanOrEqual(names);
+});
+
 test('a bare mount point neither becomes a backup nor displaces the last one', async () => {
   const good = await lastId();
   fs.renameSync(photos, `${photos}.away`);

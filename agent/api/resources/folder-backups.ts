@@ -19,6 +19,7 @@ import { folderBackups } from '../../../src/ledger/backups/folder-backups.ts';
 import { FORMAT_WITH_FOLDER_BACKUPS } from '../../../src/ledger/format.ts';
 import { secondsLeft } from '../../../src/lib/text/time-left.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
+import type { PeerId } from '../../../src/ids.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { noteAction } from './noted-actions.ts';
@@ -37,6 +38,7 @@ export async function chooseBackups(
     await Promise.all(ready.map(({ peer }) => request.api.backups.folders.mustRead(peer, name)));
   }
   await request.command({ type: 'folder.backups', name, isOn });
+  if (!isOn) await endWait(request, name, null);
   const folder = folderResource(request.view(), request.peers(), name);
   const expiry =
     folder.last_backup == null ? null : `The backups that have "${name}" expire as new ones are made`;
@@ -76,6 +78,7 @@ export async function restoreFolder(
       `Restored files in the host folder ${name} from backup ${shortBackupId(backup.run)}`,
     );
   const { unread = 0, isShrunk = false } = backup.snapshot;
+  if (path === null && !isShrunk) await endWait(request, name, host.peer);
   const isShared = places.values().every(({ fileSystem }) => /^(?:nfs|cifs|smb3|ceph|fuse)/.test(fileSystem));
   const hasOthers = folderStates(view, request.peers(), name).length > 1 && !isShared;
   return ok({
@@ -93,6 +96,13 @@ export async function restoreFolder(
         : []),
     ],
   });
+}
+
+/** Lets dynos and backups use a folder that waited for its files, on one host or on all. */
+async function endWait(request: ApiRequest, name: string, only: PeerId | null): Promise<void> {
+  for (const [host, { isUnfilled, ...place }] of request.view().folders.get(name) ?? [])
+    if (isUnfilled === true && (only ?? host) === host)
+      await request.command({ type: 'folder.set', name, host, place });
 }
 
 export async function showProgress(request: ApiRequest): Promise<Reply<FolderProgressResource>> {

@@ -1,4 +1,5 @@
 import type { BodyOf } from '../../../src/api/endpoint.ts';
+import { howToFill } from '../../../src/data/backups/folder-rules.ts';
 import { folderEndpoints } from '../../../src/api/endpoints/kith-folders.ts';
 import { folderResource, type FolderResource } from '../../../src/api/data/folder.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
@@ -68,14 +69,27 @@ async function add(
     path,
     others.map(([, place]) => place),
   );
-  for (const { peer, place } of checks)
-    await request.command({ type: 'folder.set', name, host: peer.id as PeerId, place });
+  const fill = howToFill(request.view(), name);
+  const waits = ({ peer, empty }: HostCheck): boolean =>
+    fill !== null &&
+    (empty ||
+      request
+        .view()
+        .folders.get(name)
+        ?.get(peer.id as PeerId)?.isUnfilled === true);
+  for (const check of checks) {
+    const place = check.place && { ...check.place, ...(waits(check) && { isUnfilled: true as const }) };
+    await request.command({ type: 'folder.set', name, host: check.peer.id as PeerId, place });
+  }
   const isSettled = (): boolean =>
     present(request, name).hosts.every(
-      ({ peer, state }) => state === 'ready' || others.some(([host]) => host === peer.id),
+      ({ peer, state }) =>
+        state === 'ready' || state === 'unfilled' || others.some(([host]) => host === peer.id),
     );
   await request.api.localPeer.when(isSettled, { withinMs: SETTLE_MS, signal: request.api.closing });
-  return created({ ...present(request, name), warnings: emptyWarnings(checks, path) });
+  const waiting = `Backups have files for "${name}", so its apps wait until you ${fill}. To go on without those files, run \`kith folders:add ${name} --no-backup\``;
+  const warnings = [...emptyWarnings(checks, path), ...(checks.some(waits) ? [waiting] : [])];
+  return created({ ...present(request, name), warnings });
 }
 
 async function remove(request: ApiRequest, only: PeerId | null): Promise<Reply<FolderResource>> {

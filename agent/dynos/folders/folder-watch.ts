@@ -84,8 +84,9 @@ export class FolderWatch implements HostFolders, Disposable {
 
   async mustFind(name: string): Promise<Found> {
     const seen = await this.sight(name);
-    if (seen.state === 'ready') return seen;
-    throw new PlatformError('unavailable', `The folder "${name}" ${stateText(seen.state)} on this host`, {
+    const state = stateFor(seen.state, this.#folders.get(name)?.place);
+    if (seen.state === 'ready' && state === 'ready') return seen;
+    throw new PlatformError('unavailable', `The folder "${name}" ${stateText(state)} on this host`, {
       hint: 'See `kith folders`',
     });
   }
@@ -104,7 +105,8 @@ export class FolderWatch implements HostFolders, Disposable {
   async #tend(name: string, folder: Watched): Promise<void> {
     const seen = await this.#look(name, folder);
     if (seen.state !== 'ready' || this.#folders.get(name) !== folder) return;
-    if (seen.place.mountPoint !== folder.place.mountPoint) await this.#parts.record(name, seen.place);
+    if (seen.place.mountPoint !== folder.place.mountPoint)
+      await this.#parts.record(name, { ...folder.place, ...seen.place });
     if (seen.mark !== folder.mark && this.#onFound !== null) {
       await this.#onFound(name, seen);
       folder.mark = seen.mark;
@@ -124,6 +126,15 @@ export class FolderWatch implements HostFolders, Disposable {
   }
 
   #report(): void {
-    this.#parts.report(Object.fromEntries([...this.#folders].map(([name, { state }]) => [name, state])));
+    this.#parts.report(
+      Object.fromEntries(
+        [...this.#folders].map(([name, { state, place }]) => [name, stateFor(state, place)]),
+      ),
+    );
   }
+}
+
+/** Only a restore may use a folder that waits for its files. */
+function stateFor(seen: FolderState, place: FolderPlace | undefined): FolderState {
+  return seen === 'ready' && place?.isUnfilled === true ? 'unfilled' : seen;
 }

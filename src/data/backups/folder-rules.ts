@@ -40,7 +40,10 @@ export function folderStates(
     });
 }
 
-/** Prefers the host that read it last, because another one may have to read every file again. */
+/**
+ * Prefers the host that read it last, because another one may have to read every file again.
+ * @param schedule of the backup that will read it. Other work goes first to a host that waits for the files
+ */
 export function hostOfFolder(
   view: View,
   peers: readonly PeerStatus[],
@@ -48,6 +51,8 @@ export function hostOfFolder(
   schedule?: BackupSchedule,
 ): FolderHost {
   const states = folderStates(view, peers, name);
+  const unfilled = states.find(({ state }) => state === 'unfilled');
+  if (schedule === undefined && unfilled !== undefined) return { peer: unfilled.peer };
   const ready = states.filter(({ state }) => state === 'ready').map(({ peer }) => peer);
   const liked = [folderBackups(view, name)[0]?.snapshot.peer, schedule && hostOfTarget(schedule.target)];
   const peer = [...liked, ...ready].find((each) => each != null && ready.includes(each));
@@ -57,7 +62,9 @@ export function hostOfFolder(
 }
 
 export function lacksFolder(view: View, peers: readonly PeerStatus[], schedule: BackupSchedule): boolean {
-  return foldersOfSchedule(view, schedule).some((name) => 'obstacle' in hostOfFolder(view, peers, name));
+  return foldersOfSchedule(view, schedule).some(
+    (name) => 'obstacle' in hostOfFolder(view, peers, name, schedule),
+  );
 }
 
 /** Inode numbers and change times mean nothing on another host. */
@@ -119,15 +126,21 @@ export function targetsInFolder(view: View, name: string): readonly string[] {
   return [...new Set(inside)];
 }
 
+/** What ends the wait of a folder that is added empty. Null if no backup has files for it. */
+export function howToFill(view: View, name: string): string | null {
+  const last = folderBackups(view, name).find(({ snapshot }) => snapshot.isShrunk !== true);
+  if (last === undefined || view.backedUpFolders?.has(name) !== true) return null;
+  return `run \`kith backups:restore ${shortBackupId(last.run)} --folder ${name}\``;
+}
+
 /** After a restore of the cluster. An empty folder may be a bare mount point, so only an admin starts to fill one. */
 export function folderRestoreNotes(view: View): readonly string[] {
   return [...(view.backedUpFolders?.keys() ?? [])].map((name) => {
     const [{ path } = { path: 'PATH' }] = view.folders.get(name)?.values() ?? [];
-    const backups = folderBackups(view, name);
-    const last = backups.find(({ snapshot }) => snapshot.isShrunk !== true) ?? backups[0];
+    const fill = howToFill(view, name);
     const add = `The host folder "${name}" was not restored, and its apps wait for it. Mount its disk, then run \`kith folders:add ${name} ${path}\``;
-    return last === undefined
+    return fill === null
       ? `${add}. This target has no backup of it`
-      : `${add}. If files are missing there, stop its apps first, and afterwards run \`kith backups:restore ${shortBackupId(last.run)} --folder ${name}\``;
+      : `${add}. If files are missing there, also ${fill}`;
   });
 }

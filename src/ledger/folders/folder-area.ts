@@ -14,7 +14,13 @@ import { FOLDER_NAME_PATTERN, type FolderBody, type FolderCommand } from './fold
 const PER_HOST_MAX = 200;
 const path = text(4_096);
 
-export const folderPlace = z.object({ path, realPath: path, mountPoint: path, fileSystem: text(256) });
+export const folderPlace = z.object({
+  path,
+  realPath: path,
+  mountPoint: path,
+  fileSystem: text(256),
+  isUnfilled: z.literal(true).exactOptional(),
+});
 
 export const folderArea: Area<FolderBody, FolderCommand> = {
   bodies: {

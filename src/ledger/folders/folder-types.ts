@@ -11,6 +11,8 @@ export type FolderPlace = {
   /** Of the file system that holds the folder. Without that mount, the folder counts as absent. */
   readonly mountPoint: string;
   readonly fileSystem: string;
+  /** It was added empty although backups have its files. No dyno or backup uses it until they are restored. */
+  readonly isUnfilled?: true;
 };
 
 /** A null place removes the folder from the host. */

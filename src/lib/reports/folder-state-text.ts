@@ -4,6 +4,7 @@ const TEXTS = {
   ready: 'is ready',
   unchecked: 'has not been checked yet',
   unlisted: 'has not been added',
+  unfilled: 'waits for the restore of its files',
   missing: 'does not exist',
   unmounted: 'is not mounted',
   silent: 'does not respond',

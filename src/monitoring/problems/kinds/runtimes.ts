@@ -189,7 +189,10 @@ export const RUNTIME_KINDS = {
       about: [name, host],
       ...(isReadyElsewhere && { severity: 'warning' }),
       what: `The folder "${name}" ${stateText(state)} on "${host}", so its dynos cannot run there`,
-      hint: `Check its disk or server. If it has moved, run \`kith folders:add ${name} PATH --peer ${host}\``,
+      hint:
+        state === 'unfilled'
+          ? `Run \`kith backups:restore ID --folder ${name}\` with the id from \`kith folders\`, or give the files up with \`kith folders:add ${name} --no-backup\``
+          : `Check its disk or server. If it has moved, run \`kith folders:add ${name} PATH --peer ${host}\``,
     }),
   },
 } as const satisfies Kinds;
