@@ -39,7 +39,7 @@ test('docs/internals/deletions.md lists each file that deletes data', () => {
     ],
     // These delete only their own drafts, markers and indexes, or act for restic.
     [
-      'agent/data/backups/{wal-history/store-keeper,restic/{backup-paths,rest-server,restic}}.ts',
+      'agent/data/backups/{wal-history/store-keeper,restic/{backup-paths,make-snapshot,rest-server,restic}}.ts',
       'agent/{hosts/blobs/blob-store,monitoring/logs/{spool,files/app-files}}.ts',
       'agent/data/backups/{copies/{read,unpack}-copy,restic/{continue-restore,restore-snapshot,workspace},temporary-blob}.ts',
       'agent/{deploys/git/{commit-reader,remote-repositories},data/volumes/{swap-record,volume-copying}}.ts',

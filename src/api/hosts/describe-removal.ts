@@ -17,7 +17,7 @@ export function describeLostCopies({
   return [
     ...copies.map(
       ({ app, name, is_unverified: isUnverified }) =>
-        `The volume ${name} of ${app} loses its live copy with ${host}${isUnverified === true ? `, and has not been verified since it moved. \`kith peers:remove\` verifies it first, unless forced` : ''}`,
+        `The volume ${name} of ${app} loses its live copy with ${host}${isUnverified === true ? `, and has not been verified since it moved. \`kith peers:remove ${host}\` verifies it first, unless forced` : ''}`,
     ),
     ...trashed.map(
       ({ app, name }) =>

@@ -9,6 +9,7 @@ import { isOfficeTarget } from '../../ledger/backups/backup-sites.ts';
 
 /** A little under a week, so that the check keeps its weekday. */
 const CHECK_EVERY_MS = 6.5 * 24 * 3_600_000;
+const LATE_PRUNE = { bytesMin: 1024 ** 3, sentShareMax: 0.005, roomShareMin: 0.1 } as const;
 /** A job that takes longer is stuck, and must not hold up prunes for ever. */
 const POINT_MS = 12 * 3_600_000;
 /** Downloads from a bucket cost money, so a check reads a part of about this size. */
@@ -33,6 +34,21 @@ export function isRepositoryInUse(view: View, name: string): boolean {
   return (
     snapshotsIn(view, name).length > 0 ||
     activeBackupSchedules(view).some(({ repository }) => repository === name)
+  );
+}
+
+/**
+ * A prune reads the names in all snapshots. For a large backup that hardly changes, it can wait for the weekly check.
+ * @param runs one schedule's runs, newest first
+ * @param roomBytes null for a bucket
+ */
+export function mayPruneLater(runs: readonly BackupRun[], roomBytes: number | null): boolean {
+  const { bytes = 0, restic, snapshots } = runs[0]?.file ?? {};
+  const parts = snapshots === undefined ? [restic] : allSnapshots(snapshots).map((each) => each.restic);
+  const sentBytes = parts.reduce((sum, part) => sum + (part?.sentBytes ?? 0), 0);
+  const { bytesMin, sentShareMax, roomShareMin } = LATE_PRUNE;
+  return (
+    bytes >= bytesMin && sentBytes <= bytes * sentShareMax && (roomBytes ?? Infinity) >= bytes * roomShareMin
   );
 }
 

@@ -5,6 +5,7 @@ import { encode } from '@ipld/dag-cbor';
 import { expect, test, vi } from 'vitest';
 import { sealStream } from '../../../agent/data/backups/age.ts';
 import { BackupRunner } from '../../../agent/data/backups/backup-runner.ts';
+import { ResticWorkspace } from '../../../agent/data/backups/restic/workspace.ts';
 import { CLUSTER_ENTRY } from '../../../agent/data/backups/cluster-archive.ts';
 import { originalWatch, signOfOriginal } from '../../../agent/data/backups/cluster/original-cluster.ts';
 import { restoreCluster } from '../../../agent/data/backups/cluster/restore-cluster.ts';
@@ -226,7 +227,12 @@ test('the keys do not leave the cluster under a passphrase that a stolen host kn
   const { ledger, parts } = volumeStage();
   for (const step of theftOf(C, 'b'.repeat(16))) ledger.run(step);
   const command = vi.fn(async (_command: unknown) => []);
-  const host = { ...parts, localPeer: { ...parts.localPeer, command }, addons: { serverApp: () => null } };
+  const host = {
+    ...parts,
+    localPeer: { ...parts.localPeer, command },
+    addons: { serverApp: () => null },
+    resticWorkspace: new ResticWorkspace(await testDir()),
+  };
   const target = { type: 'directory', peer: B, path: await testDir() };
   const schedule = {
     id: 'all',

@@ -9,7 +9,7 @@ import { DirectoryStorage } from '../../../agent/data/backups/directory-storage.
 import { StoredRepository } from '../../../agent/data/backups/restic/repository-files.ts';
 import { contentOf, gather } from '../../../agent/data/backups/restic/file-content.ts';
 import { startRestServer } from '../../../agent/data/backups/restic/rest-server.ts';
-import { awaitsPoint, nextCheck } from '../../../src/data/backups/restic-rules.ts';
+import { awaitsPoint, mayPruneLater, nextCheck } from '../../../src/data/backups/restic-rules.ts';
 import type { BackupRun } from '../../../src/ledger/backups/backup-types.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
 
@@ -110,4 +110,14 @@ test.each([
     },
   };
   expect(awaitsPoint(view as never, 'r', now)).toBe(isAwaited);
+});
+
+test.each([
+  ['a quiet library', 1e12, 1e9, 5e11, true],
+  ['a quiet library in a bucket', 1e12, 0, null, true],
+  ['a small backup', 1e8, 0, 5e11, false],
+  ['a backup with many changes', 1e12, 1e10, 5e11, false],
+  ['a library on a disk that is nearly full', 1e12, 0, 5e10, false],
+])('whether the prune of %s may wait', (_name, bytes, sentBytes, roomBytes, mayWait) => {
+  expect(mayPruneLater([{ file: { bytes, restic: { sentBytes } } } as BackupRun], roomBytes)).toBe(mayWait);
 });

@@ -82,7 +82,7 @@ export class ClusterSnapshots implements AsyncDisposable {
       isPeerAlive(parts, writerOf(volume)),
     );
     // This also creates the repository, so a bad target fails before any volume is read.
-    const blobs = await this.#storeBlobs(view);
+    const blobs = await parts.resticWorkspace.use(this.#job.signal, () => this.#storeBlobs(view));
     await this.#readAll(all.filter((each) => !holdsRows(each) && !isNamed(each)));
     const backup = { schedule: this.#schedule.id, repository: this.#repository.name };
     await using watching = new WatchingHosts(parts, backup, watchHere);
@@ -148,10 +148,7 @@ export class ClusterSnapshots implements AsyncDisposable {
       await this.#orLeftOut(owned, async (ref) => {
         const peer = await resticReader(parts, owned, this.#schedule);
         if (peer === null) return;
-        const earlier = backupRunsOf(parts.localPeer.view(), this.#schedule.id).flatMap(
-          ({ file }) => file?.snapshots?.list ?? [],
-        );
-        const parent = [...this.#made, ...earlier].find(({ volume }) => volume === ref.volume) ?? null;
+        const parent = this.#lastOf(ref.volume);
         const source = { ...ref, isRepeat: parent !== null && this.#made.includes(parent) };
         const asked = {
           do: 'snapshot',
@@ -168,10 +165,19 @@ export class ClusterSnapshots implements AsyncDisposable {
       });
   }
 
+  /** @param volume null for the blobs */
+  #lastOf(volume: VolumeId | null): Snapshot | null {
+    const earlier = backupRunsOf(this.#parts.localPeer.view(), this.#schedule.id).flatMap(
+      ({ file }) => file?.snapshots?.list ?? [],
+    );
+    return [...this.#made, ...earlier].find((each) => each.volume === volume) ?? null;
+  }
+
   async #storeBlobs(view: View): Promise<ReadonlySet<BlobId>> {
     const parts = this.#parts;
     const stored = new Set<BlobId>();
-    await using folder = await parts.volumes.restores.scratch();
+    // Links need the blobs' disk, and the volumes may have another.
+    await using folder = await parts.resticWorkspace.scratch();
     for (const id of neededBlobs(view)) {
       this.#job.signal.throwIfAborted();
       // The archive tries again, and reports what it lacks.
@@ -180,7 +186,10 @@ export class ClusterSnapshots implements AsyncDisposable {
       await link(from, to).catch(() => copyFile(from, to));
       stored.add(id);
     }
-    await this.#keep(await snapshotHere(parts, this.#repository, folder.path, null, this.#job));
+    // A damaged parent would fail every backup from now on.
+    const isSound = backupRunsOf(view, this.#schedule.id)[0]?.error === null;
+    const parent = isSound ? this.#lastOf(null) : null;
+    await this.#keep(await snapshotHere(parts, this.#repository, folder.path, parent, this.#job));
     return stored;
   }
 

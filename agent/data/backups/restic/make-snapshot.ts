@@ -85,7 +85,9 @@ async function read(
   signal: AbortSignal,
 ): Promise<StillResult<MadeSnapshot>> {
   const at = Date.now();
-  if (typeof source === 'string') return { result: await series.backUp({ folder: source, at, signal }) };
+  // Only the blobs have a parent. Their names follow from their content, and their links change their ctimes.
+  if (typeof source === 'string')
+    return { result: await series.backUp({ folder: source, at, ignoresCtime: true, signal }) };
   if ('live' in source) return { result: await series.backUp({ folder: source.live, at, signal }, source) };
   const { sha256: id, bytes, restic } = earlier ?? {};
   const same =

@@ -1,6 +1,12 @@
-import { isRepositoryInUse, nextCheck, snapshotsIn } from '../../../../src/data/backups/restic-rules.ts';
+import {
+  isRepositoryInUse,
+  mayPruneLater,
+  nextCheck,
+  snapshotsIn,
+} from '../../../../src/data/backups/restic-rules.ts';
 import { explain } from '../../../../src/errors.ts';
 import { BACKUP_ERROR_LENGTH_MAX } from '../../../../src/ledger/backups/backup-bodies.ts';
+import { backupRunsOf } from '../../../../src/ledger/backups/backup-duties.ts';
 import { isOfficeTarget } from '../../../../src/ledger/backups/backup-sites.ts';
 import { shortBackupId } from '../../../../src/ledger/backups/describe-backup.ts';
 import { pointSchedules } from '../../../../src/ledger/backups/point-schedules.ts';
@@ -92,7 +98,7 @@ export async function keepUp(
       );
       // restic repacks every small file that has lost a part. After each backup, that would outweigh a site's changes.
       if (subset === null && isOfficeTarget(repository.target)) await restic.run(['prune', NO_REPACK]);
-      else await prune(parts, restic);
+      else if (subset !== null || !(await mayWait(parts, schedule, restic))) await prune(parts, restic);
       if (missing.length > 0)
         throw new Error(
           `The repository lacks these backups: ${[...new Set(missing.map(shortBackupId))].join(', ')}`,
@@ -117,6 +123,11 @@ export async function keepUp(
     error,
   };
   await localPeer.command({ type: 'restic.check', check }, BY_KITH);
+}
+
+async function mayWait({ localPeer }: BackupParts, schedule: string, restic: Restic): Promise<boolean> {
+  const { roomBytes } = await restic.files.probe();
+  return mayPruneLater(backupRunsOf(localPeer.view(), schedule), roomBytes);
 }
 
 /** Without room, a first pass deletes only the files that are wholly unused. That may make room to repack the others. */

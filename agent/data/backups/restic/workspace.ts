@@ -1,4 +1,4 @@
-import { mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { makeFolderDurably, syncFolder } from '../../../../outside/replace.ts';
 import { freeBytesOf } from '../../../lib/files/keep-room.ts';
@@ -46,6 +46,12 @@ export class ResticWorkspace {
       this.#users -= 1;
       if (this.#users === 0) await this.#turns.run(signal, () => this.#trim()).catch(() => undefined);
     }
+  }
+
+  /** A new temporary folder. Call it within `use`. */
+  async scratch(): Promise<AsyncDisposable & { readonly path: string }> {
+    const path = await mkdtemp(join(this.temporary, 'scratch-'));
+    return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
   }
 
   /** Hold this from before a backup until its snapshots are recorded. Restore points share the cluster's repository. */
