@@ -146,6 +146,7 @@ export class AgentFolderBackups implements FolderBackups {
         const schedule = localPeer.view().backups.schedules.get(asked.schedule);
         return schedule?.repository === asked.repository ? (repositoryOf(schedule) ?? undefined) : undefined;
       });
+      using _ = parts.resticWorkspace.claim(repository.name);
       using job = this.#running.start(asked.schedule);
       return await this.#read(asked, repository, job);
     }
