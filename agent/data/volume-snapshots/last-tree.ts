@@ -2,9 +2,13 @@ import { rmSync, type BigIntStats } from 'node:fs';
 import { Tables } from '../lib/volume-files/tables.ts';
 import { TREE } from './protocol.ts';
 
-/** A row holds from its `at` until the path's next row. So a night without changes writes nothing. */
+/**
+ * A row holds from its `at` until the path's next row. So a night without changes writes nothing.
+ * Before format 23, an agent takes a missing row for a new file, so it must not find these trees in its table `tree`.
+ */
 const SCHEMA = `
 CREATE TABLE IF NOT EXISTS tree (at);
+CREATE TABLE IF NOT EXISTS trees (at);
 CREATE TABLE IF NOT EXISTS files (path, at, seen, ctime, PRIMARY KEY (path, at)) WITHOUT ROWID;
 BEGIN
 `;
@@ -37,18 +41,22 @@ export class LastTree implements Disposable {
     if (!isSound(path)) rmSync(path, { force: true });
     const tables = (this.#tables = new Tables(path, SCHEMA));
     const count = (sql: string): number => tables.get<{ n: number | null }>(sql)?.n ?? 0;
+    // An older agent has deleted the rows of all trees but its own.
+    if (count('SELECT count(*) AS n FROM tree') > 0)
+      for (const sql of ['DELETE FROM trees', 'INSERT INTO trees SELECT at FROM tree', 'DELETE FROM tree'])
+        tables.run(sql);
     // The clock was set back.
-    if (count('SELECT max(at) AS n FROM tree') >= this.began)
-      for (const table of ['tree', 'files']) tables.run(`DELETE FROM ${table} WHERE at >= ?`, this.began);
+    if (count('SELECT max(at) AS n FROM trees') >= this.began)
+      for (const table of ['trees', 'files']) tables.run(`DELETE FROM ${table} WHERE at >= ?`, this.began);
     const names = count('SELECT user_version AS n FROM pragma_user_version');
     this.#isRenewed =
       names > 0 && count('SELECT count(*) AS n FROM files') > names * ROWS_MAX.perName + ROWS_MAX.spare;
-    tables.run('INSERT INTO tree VALUES (?)', this.began);
+    tables.run('INSERT INTO trees VALUES (?)', this.began);
   }
 
   /** Chooses the tree to compare with. Returns whether it is known. */
   choose(at: number | null): boolean {
-    const isKnown = this.#tables.get('SELECT 1 FROM tree WHERE at = ? AND at < ?', at, this.began);
+    const isKnown = this.#tables.get('SELECT 1 FROM trees WHERE at = ? AND at < ?', at, this.began);
     this.#since = isKnown === undefined ? null : at;
     return this.#since !== null;
   }
@@ -90,8 +98,8 @@ export class LastTree implements Disposable {
   record(at: number, names: number): void {
     const tables = this.#tables;
     if (this.#isRenewed)
-      for (const table of ['tree', 'files']) tables.run(`DELETE FROM ${table} WHERE at < ?`, this.began);
-    if (at >= this.began) tables.run('INSERT INTO tree VALUES (?)', at);
+      for (const table of ['trees', 'files']) tables.run(`DELETE FROM ${table} WHERE at < ?`, this.began);
+    if (at >= this.began) tables.run('INSERT INTO trees VALUES (?)', at);
     tables.run(`PRAGMA user_version = ${names}`);
     this.save();
   }

@@ -21,6 +21,11 @@ export class LateWrites {
     if (changed !== null) this.#tables.run('INSERT OR IGNORE INTO late_writes VALUES (?)', changed);
     if (mask & IN.MOVED_FROM) this.#name(MOVING, `${cookie}`, this.#idAt(folder, name));
     if (mask & IN.MOVED_TO) {
+      // When two names are exchanged, this comes before the event that the second has left.
+      this.#tables.run(
+        "INSERT OR IGNORE INTO late_writes SELECT id FROM entries WHERE id = ? AND kind IN ('folder', 'resting')",
+        this.#idAt(folder, name),
+      );
       this.#name(folder, name, this.#idAt(MOVING, `${cookie}`));
       this.#name(MOVING, `${cookie}`, null);
     }

@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { readMapped } from '../../../agent/dynos/runtimes/freezing/mapped-files.ts';
 import { SignalPause } from '../../../agent/dynos/runtimes/freezing/signal-pause.ts';
 import { seenOf } from '../../../agent/data/volume-snapshots/last-tree.ts';
+import { systemCall } from '../../../agent/lib/files/system-calls.ts';
 import type { StillTree } from '../../../src/interfaces/still-trees.ts';
 import { COUNTER, expectStill, untilCounting } from '../../contract/freezer.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
@@ -95,6 +96,40 @@ test('discards a reading during which a link led out of the volume, however brie
   const swap = ({ folder }: StillTree) =>
     sh(source, `mv a x; ln -s ../outside a; cat ${folder}/a/b/file; rm a; mv x a`);
   expect(await read(swap)).toBe('own\n');
+});
+
+test('discards a reading during which a folder and a link changed places and back', async () => {
+  const { source, read } = await volumeWith(
+    `mkdir -p a/b ../outside/b; echo other >../outside/b/file; echo own >a/b/file; ${AGE} a/b/file; ln -s ../outside x; cd a; ${LOG}`,
+  );
+  const [AT_FDCWD, RENAME_EXCHANGE] = [-100, 2];
+  const at = (name: string) => Buffer.from(`${source}/${name}\0`);
+  const exchange = (from: string, to: string) =>
+    systemCall('renameat2', AT_FDCWD, at(from), AT_FDCWD, at(to), RENAME_EXCHANGE);
+  const swap = ({ folder }: StillTree) => {
+    exchange('x', 'a');
+    const text = sh(folder, 'cat a/b/file');
+    exchange('a', 'x');
+    return text;
+  };
+  expect(await read(swap)).toBe('own\n');
+});
+
+test('shares its list with an agent of format 22, which expects a row for each file of each tree', async () => {
+  const { path, source, read, attempts } = await volumeWith(`echo 1 >a; ${AGE} a`);
+  const first = await read(({ at }) => at);
+  const stats = statSync(join(source, 'a'), { bigint: true });
+  const older = Date.now();
+  {
+    using list = new DatabaseSync(join(path, 'last'));
+    expect(list.prepare('SELECT * FROM tree').all()).toEqual([]);
+    list.exec(`DELETE FROM files; INSERT INTO tree VALUES (${older})`);
+    list
+      .prepare("INSERT INTO files VALUES ('tree/a', ?, ?, ?)")
+      .run(older, seenOf(stats), `${stats.ctimeNs}`);
+  }
+  for (const since of [first, older]) await read(() => {}, { since: () => since });
+  expect(attempts.map(({ ignoresCtime }) => ignoresCtime)).toEqual([false, false, true]);
 });
 
 test('links every file for a reader that does not follow the links', async () => {
