@@ -29,8 +29,11 @@ import type { BackupJob } from '../running-backups.ts';
 import type { FolderReading, ReadOrder } from './folder-service.ts';
 import { type ReachedFolder, reachFolder, whileMounted } from './reach-folder.ts';
 
-/** These may number their files anew at each mount, and restic would then read all of them. */
-const WITHOUT_INODES = /^(?:cifs|smb3|vfat|exfat|fuse.*|9p|virtiofs)$/;
+/**
+ * These number their files anew at each mount, and restic would then read all of them. Its flag against that also ignores
+ * ctime, so it is only for file systems that have none.
+ */
+const WITHOUT_INODES = /^(?:vfat|exfat|fuse\.(?:sshfs|rclone))$/;
 /** Beyond this many, a file that restic has missed counts as unreadable, even if it was deleted. */
 const MISSED_MAX = 100_000;
 /** What Kith writes into a directory of backups. */
