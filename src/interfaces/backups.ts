@@ -77,6 +77,8 @@ export interface Backups {
   prepare(target: BackupTarget): Promise<{ readonly isVersioned: boolean }>;
   /** Why a schedule cannot start to use restic, as a sentence. */
   whyNoRestic(schedule: BackupSchedule): Promise<string | null>;
+  /** Whether this host has restored its cluster without leave to skip what it cannot read. */
+  hasRestoredFully(): Promise<boolean>;
   /** Starts to delete what unfinished runs left in a repository that its schedule no longer uses. */
   release(schedule: BackupSchedule): void;
   /** Leaves out peers that do not answer in time. */

@@ -262,6 +262,7 @@ export const NO_BACKUPS: Backups = {
   withRegion: (target) => Promise.resolve(target),
   prepare: noBackups,
   whyNoRestic: noBackups,
+  hasRestoredFully: noBackups,
   undelete: noBackups,
   release: noBackups,
   running: async () => [],

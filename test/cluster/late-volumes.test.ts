@@ -107,8 +107,13 @@ test('a repeat fetches the rest, and uses an older backup only with --partial', 
   await expect.poll(() => states('photos'), PATIENT).toEqual(['ready', 'ready']);
   expect(readFileSync(join(folderOn(heir, 'library'), 'file')).equals(PHOTO)).toBe(true);
   expect(existsSync(folderOn(heir, 'reels'))).toBe(false);
+  expect((await backUp(heir, 'volume', 'library', '-a', 'photos')).status).toBe('succeeded');
+  expect(globSync(join(nas, 'kith-volume-library-*.restic'))).toHaveLength(1);
 
   const { notes } = await heir.json<RecoveryResource>([...restore, '--partial'], SEALED);
   expect(notes.join('\n')).toContain('"reels" of "films" from the older backup');
   expect(readFileSync(join(folderOn(heir, 'reels'), 'file'), 'utf8')).toBe('first');
+  // New backups must not rely on the damaged repository.
+  expect((await backUp(heir, 'volume', 'reels', '-a', 'films')).status).toBe('succeeded');
+  expect(globSync(join(nas, 'kith-volume-reels-*.restic'))).toHaveLength(2);
 });

@@ -46,6 +46,7 @@ import { localFiles } from './restic/open-files.ts';
 import { servePeerFiles } from './restic/peer-files.ts';
 import { makeTarSnapshot } from './restic/tar-snapshot.ts';
 import { repositoryOf, whyNoRestic } from './restic/restic-hosts.ts';
+import { readRestoreRecord } from './cluster/restore-record.ts';
 import { dropLeftovers } from './temporary-blob.ts';
 import { freeSpace } from './restic/upkeep.ts';
 import { dispatchBackup, watchSchedule } from './dispatch-backup.ts';
@@ -112,6 +113,11 @@ export class AgentBackups implements Backups {
       anyReply,
     );
     return { isVersioned: false };
+  }
+
+  async hasRestoredFully(): Promise<boolean> {
+    const record = await readRestoreRecord(this.#parts);
+    return record !== null && record.isPartial !== true;
   }
 
   whyNoRestic(schedule: BackupSchedule): Promise<string | null> {
