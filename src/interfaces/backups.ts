@@ -94,6 +94,8 @@ export interface Backups {
    * The stream fails at its end if the checksum differs.
    */
   read(source: DataSource, part: CopyPart): AsyncIterable<Uint8Array>;
+  /** Throws unless the target has this restic snapshot now. */
+  mustHaveSnapshot(backup: StoredBackup, signal: AbortSignal): Promise<void>;
   destroy(backup: StoredBackup): Promise<void>;
   /** Brings back what a backup site still keeps of deleted backups. */
   undelete(site: string): Promise<UndeletionResource>;

@@ -272,6 +272,7 @@ export const NO_BACKUPS: Backups = {
   read: noBackups,
   destroy: noBackups,
   restoreDatabase: noBackups,
+  mustHaveSnapshot: noBackups,
   restoreVolume: noBackups,
   recover: noBackups,
   promote: noBackups,

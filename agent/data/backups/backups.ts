@@ -45,6 +45,7 @@ import { resticVersion } from '../lib/restic-version.ts';
 import { localFiles } from './restic/open-files.ts';
 import { servePeerFiles } from './restic/peer-files.ts';
 import { makeTarSnapshot } from './restic/tar-snapshot.ts';
+import { mustHaveSnapshot } from './restic/restic.ts';
 import { repositoryOf, whyNoRestic } from './restic/restic-hosts.ts';
 import { readRestoreRecord } from './cluster/restore-record.ts';
 import { dropLeftovers } from './temporary-blob.ts';
@@ -152,6 +153,10 @@ export class AgentBackups implements Backups {
 
   read(source: DataSource, part: CopyPart): Chunks {
     return downloadCopy(this.#parts, source, part);
+  }
+
+  mustHaveSnapshot(backup: StoredBackup, signal: AbortSignal): Promise<void> {
+    return mustHaveSnapshot(this.#parts, backup, signal);
   }
 
   destroy(backup: StoredBackup): Promise<void> {

@@ -26,7 +26,7 @@ import { mayWork } from '../../../src/peer/updates/job-fence.ts';
 export type PointParts = {
   readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers' | 'catchUp' | 'command' | 'when'>;
   readonly volumes: Pick<Volumes, 'store' | 'restoreBackup' | 'status'>;
-  readonly backups: Pick<Backups, 'run' | 'restoreVolume' | 'whyNoRestic'>;
+  readonly backups: Pick<Backups, 'run' | 'mustHaveSnapshot' | 'restoreVolume' | 'whyNoRestic'>;
   readonly addons: Pick<Addons, 'dump' | 'restore' | 'serverApp'>;
   readonly dumps: {
     store(dump: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<StoredDump>;

@@ -22,11 +22,12 @@ type Need = { readonly host: PeerId; readonly bytes: number; readonly disk: 'blo
 
 const MIB = 1024 ** 2;
 
-/** Does what can be done while the apps run: a first pass of restic, and a check of the room for full copies. */
+/** Does what can be done while the apps run: a first pass of restic, and checks of the backups and of the room. */
 export async function preparePoint(work: PointWork, apps: readonly App[]): Promise<void> {
   const { localPeer, job } = work;
   const needs = apps.flatMap((app) => restoreNeeds(work, app));
   mustHaveRoom(work, needs);
+  for (const app of apps) await mustHaveSnapshots(work, app);
   for (const app of apps)
     for (const volume of volumesOfJob(localPeer.view(), app, job)) {
       const failures: string[] = [];
@@ -79,6 +80,15 @@ async function archiveBytes({ localPeer, volumes, signal }: PointWork, owned: Ow
     throw new PlatformError('unavailable', `The size of the volume "${volume.name}" is unknown`);
   // In an older cluster, a strict estimate could refuse a `catalogue:update` that always worked.
   return policyOf(view).hasBackups ? bytes : Math.min(last ?? Infinity, bytes / COMPRESSION_MAX);
+}
+
+/** With their disk unplugged, the app would be stopped for a full archive, and then stay stopped. */
+async function mustHaveSnapshots({ localPeer, backups, job, signal }: PointWork, app: App): Promise<void> {
+  for (const { volume, run } of findPoint(app, job.to)?.volumes ?? []) {
+    const stored = findSnapshot(localPeer.view(), run);
+    if (stored !== undefined && job.only?.includes(volume) !== false)
+      await backups.mustHaveSnapshot(stored, signal);
+  }
 }
 
 /** A restore unpacks the old files beside the present ones. */

@@ -43,6 +43,7 @@ const isRunning = (): boolean => wantedSlots(api.localPeer.view()).length > 0;
 const problems = (statuses = api.localPeer.peers()): readonly unknown[] =>
   unfinishedUpdates({ view: api.localPeer.view(), statuses, now: Date.now() }, app());
 const fail = (): Promise<never> => Promise.reject(new Error('The disk is full'));
+const unplugged = (): Promise<never> => Promise.reject(new Error('The disk is not mounted'));
 
 beforeEach(async () => {
   pulls = 0;
@@ -121,7 +122,12 @@ async function work(
   const parts = {
     localPeer: api.localPeer,
     volumes: { store, restoreBackup, status: async () => ({ bytes: 2 ** 40, doing: null }), ...faults },
-    backups: { run: snapshot, restoreVolume: fail, whyNoRestic: async () => null },
+    backups: {
+      run: snapshot,
+      mustHaveSnapshot: unplugged,
+      restoreVolume: fail,
+      whyNoRestic: async () => null,
+    },
     addons: { dump: fail, restore: fail, serverApp: () => null },
     dumps: { store: fail, open: fail },
   };
@@ -322,6 +328,25 @@ test("a point in the cluster's repository is a backup of its volume alone, and e
   expect(own().target).toMatchObject({ keyId: 'new' });
   write({ type: 'point.forget', id: point });
   expect(expired()).toEqual(['stopped', 'running']);
+});
+
+test('stops nothing to go back to a snapshot whose disk is unplugged', async () => {
+  const schedule = {
+    id: 'abcdef01',
+    subject: { type: 'volume', app: app().id, name: 'data' },
+    target: { type: 'peer', peer: api.localPeer.self },
+    cron: '0 3 * * *',
+    zone: 'UTC',
+    keep: 1,
+    passphrase: null,
+    repository: REPOSITORY,
+    isEnded: false,
+  } as const;
+  write({ type: 'backup.schedule', schedule });
+  await goBack(await update());
+  await work();
+  expect(app().restorePoints?.job).toMatchObject({ stage: 'abandoned', error: 'The disk is not mounted' });
+  expect([pointsOf(app()).length, isRunning()]).toEqual([1, true]);
 });
 
 test('refuses an archive that cannot fit', async () => {

@@ -63,6 +63,22 @@ export function locateSnapshot({ schedule, file }: StoredSnapshot): SnapshotPlac
   return { repository: { target: schedule.target, name, passphrase }, id, folder: restic.folder };
 }
 
+export async function mustHaveSnapshot(
+  parts: BackupParts,
+  backup: StoredSnapshot,
+  signal: AbortSignal,
+): Promise<void> {
+  const { repository, id } = locateSnapshot(backup);
+  if ((await openFiles(parts, repository, signal).size(`snapshots/${id}`)) === null)
+    throw new PlatformError(
+      'not_found',
+      `The repository ${repository.name} lacks the snapshot ${id.slice(0, 8)}`,
+      {
+        resource: 'backup',
+      },
+    );
+}
+
 export async function withRestic<T>(
   parts: BackupParts,
   repository: Repository,
