@@ -1,4 +1,4 @@
-import { printFolders } from '../lib/data/folders.ts';
+import { printFolders, printRunningRestores } from '../lib/data/folders.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -6,7 +6,9 @@ export default defineCommand({
   async run({ api, screen }) {
     const folders = await api.get('/kith/folders');
     if (screen.isJson) return screen.json(folders);
-    if (folders.length > 0) return printFolders(screen, folders);
-    screen.note('No host folders. Add one with `kith folders:add NAME PATH`');
+    if (folders.length === 0)
+      return screen.note('No host folders. Add one with `kith folders:add NAME PATH`');
+    printFolders(screen, folders);
+    await printRunningRestores({ api, screen }, folders);
   },
 });

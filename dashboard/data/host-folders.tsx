@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import type { FolderResource } from '../../src/api/data/folder.ts';
+import { restoreProgress } from '../../src/api/data/folder-words.ts';
 import { stateText } from '../../src/lib/reports/folder-state-text.ts';
 import { filesLink } from '../files/links.ts';
 import { api } from '../lib/api.ts';
@@ -8,7 +9,7 @@ import { useResource } from '../lib/resource.ts';
 import { mayAdminister } from '../lib/rights.ts';
 import { Section, Time } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
-import { Changed } from '../parts/notice.tsx';
+import { Changed, Notice } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
 import { WHILE_COPYING } from './limits.ts';
 
@@ -17,17 +18,27 @@ export function HostFolders(): VNode | null {
   if (folders.length === 0) return null;
   return (
     <Section title="Host folders">
+      {mayAdminister() &&
+        folders.map(
+          ({ name, last_backup: last }) => last != null && <RunningRestore key={name} name={name} />,
+        )}
       <Table
         rows={folders.map((folder) => ({ id: folder.name, ...folder }))}
         empty=""
         columns={{
           Folder: ({ name }) => name,
-          Hosts: ({ hosts }) =>
-            hosts.map(({ peer, path, state }) => (
-              <div key={peer.id}>
-                {peer.name}:{path} {stateText(state)}
-              </div>
-            )),
+          Hosts: ({ name, hosts }) =>
+            hosts.length === 0 ? (
+              <>
+                None. Run <code>kith folders:add {name} PATH</code>
+              </>
+            ) : (
+              hosts.map(({ peer, path, state }) => (
+                <div key={peer.id}>
+                  {peer.name}:{path} {stateText(state)}
+                </div>
+              ))
+            ),
           Backups: ({ backups }) => (backups === true ? 'on' : 'off'),
           'Last backup': ({ last_backup: last }) => (last == null ? 'never' : <Time at={last.created_at} />),
           Size: ({ last_backup: last }) => last != null && formatSize(last.bytes),
@@ -36,6 +47,12 @@ export function HostFolders(): VNode | null {
       />
     </Section>
   );
+}
+
+function RunningRestore({ name }: { readonly name: string }): VNode | null {
+  const progress = useResource(`/kith/folders/${name}/restore`, { everyMs: 5_000 }).data;
+  if (progress?.running !== true) return null;
+  return <Notice tone="info" message={`Restoring ${name}: ${restoreProgress(progress, formatSize)}`} />;
 }
 
 function Actions({
@@ -53,7 +70,7 @@ function Actions({
     <>
       <DialogButton
         label={`${verb} backups`}
-        title={`${verb} the backups of ${name}`}
+        title={`Backups of ${name}`}
         action={{ name: verb, run, result }}
       >
         <p>

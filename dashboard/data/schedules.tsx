@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import type { BackupResource, BackupScheduleResource } from '../../src/api/data/backup.ts';
-import { withTimeLeft } from '../../src/lib/text/time-left.ts';
+import { describeBackupProgress } from '../../src/api/data/backup-progress.ts';
 import type { RunningBackupResource } from '../../src/api/data/copy.ts';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import type { AppProps } from '../app/props.ts';
@@ -60,11 +60,9 @@ export function covers(backup: Pick<BackupResource, 'type' | 'app'>, app: AppOve
 
 function Progress({ run }: { readonly run: RunningBackupResource | undefined }): VNode | null {
   if (run === undefined) return null;
-  const { done_bytes: done, total_bytes: total } = run;
   return (
     <>
-      <Badge state="running" /> {formatSize(done)} {total === null ? 'so far' : `of ${formatSize(total)}`}
-      {withTimeLeft(run.seconds_left)}
+      <Badge state="running" /> {describeBackupProgress(run, formatSize)}
     </>
   );
 }

@@ -45,7 +45,8 @@ export type RunningBackup = {
   readonly doneBytes: number;
   /** Null while unknown, and for archives. */
   readonly totalBytes: number | null;
-  /** For the volume that it is reading. */
+  /** In a backup of the cluster, the volume or host folder to which the figures apply. */
+  readonly part?: string | undefined;
   readonly secondsLeft?: number | null | undefined;
 };
 

@@ -14,14 +14,41 @@ test('backups:run shows how far its own backup is', LONG, async () => {
   });
   stub.on('GET /kith/running-backups', [
     { schedule: 'other', done_bytes: 1, total_bytes: null },
-    { schedule: 'abc', done_bytes: 52 * 2 ** 20, total_bytes: 80 * 2 ** 20 },
+    { schedule: 'abc', done_bytes: 52 * 2 ** 20, total_bytes: 80 * 2 ** 20, part: 'host folder photos' },
   ]);
   const world = fakeWorld({ env: { KITH_TOKEN: 'secret', KITH_HOST: stub.host } });
   Object.assign(world.stderr, { isTTY: true });
   const status = runCli(['backups:run', 'abc'], world);
-  await expect.poll(() => world.text('stderr'), LONG).toContain('52 MB of 80 MB');
+  await expect.poll(() => world.text('stderr'), LONG).toContain('52 MB of 80 MB (host folder photos)');
   shown.resolve();
   expect(await status).toBe(0);
+});
+
+test('folders shows a running restore, and lists a folder whose progress it cannot read', async () => {
+  await using stub = await StubApi.start();
+  const folder = {
+    hosts: [],
+    apps: [],
+    mounts: [],
+    backups: true,
+    last_backup: { id: 'b1', created_at: '2026-01-01T00:00:00Z' },
+  };
+  stub
+    .on('GET /kith/folders', [
+      { ...folder, name: 'photos' },
+      { ...folder, name: 'films' },
+    ])
+    .on('GET /kith/folders/photos/restore', {
+      running: true,
+      done_bytes: 2 ** 20,
+      total_bytes: 2 ** 22,
+      seconds_left: 30,
+    });
+  const { stdout, stderr } = await runKith(['folders'], {
+    env: { KITH_TOKEN: 'secret', KITH_HOST: stub.host },
+  });
+  expect(stdout).toContain('films');
+  expect(stderr).toBe('Restoring photos: 1 MB of 4 MB, about 30s left\n');
 });
 
 test('ps tells waiting dynos of two releases apart', async () => {

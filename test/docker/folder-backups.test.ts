@@ -63,6 +63,7 @@ test('a chosen folder joins the backups of the cluster, and is not changed by th
   await ash.kith(['backups:schedule', 'cluster', '--to', `ash:${cluster.dir}/usb`, '--keep', '1'], { env });
   await expect.poll(backups, WAIT).toMatchObject([{ status: 'succeeded' }]);
   schedule = (await backups())[0]?.schedule ?? '';
+  expect(await ash.call('/kith/copies')).toMatchObject([{ type: 'cluster', kind: 'restic' }]);
   expect((await folder()).last_backup?.bytes).toBeGreaterThan(3 * 1024 ** 2);
   expect([tree(), fs.statSync(at('film.mp4')).ctimeMs]).toEqual(before);
 });

@@ -20,6 +20,7 @@ const listed = z.array(
     doneBytes: z.number(),
     totalBytes: z.number().nullable(),
     secondsLeft: z.number().nullish(),
+    part: z.string().optional(),
   }),
 );
 
@@ -29,10 +30,15 @@ export type BackupJob = {
   /** The part of the target's room that belongs to its disk's reserve, unless the backup may use that. */
   sparedBytes?: number;
   /** Lists the backup as running. */
-  report(doneBytes: number, totalBytes: number | null): void;
+  report(doneBytes: number, totalBytes: number | null, part?: string): void;
   /** Takes it off the list. The cleanup that follows can still be cancelled. */
   finish(): void;
 };
+
+/** A backup of the cluster counts each part from zero, so its progress names the part. */
+export function jobOfPart(job: BackupJob, part: string): BackupJob {
+  return { ...job, report: (doneBytes, totalBytes) => job.report(doneBytes, totalBytes, part) };
+}
 
 type Entry = { readonly schedule: string; readonly stop: AbortController; shown: RunningBackup | null };
 
@@ -52,10 +58,10 @@ export class RunningBackups {
     const step = { began: 0, skippedBytes: 0 };
     return {
       signal: AbortSignal.any([closing, entry.stop.signal]),
-      report(doneBytes, totalBytes) {
+      report(doneBytes, totalBytes, part) {
         const { shown } = entry;
         // Each volume, and each attempt at one, has a pace of its own.
-        if (shown === null || shown.doneBytes === 0 || doneBytes < shown.doneBytes)
+        if (shown === null || shown.part !== part || shown.doneBytes === 0 || doneBytes < shown.doneBytes)
           Object.assign(step, { began: performance.now(), skippedBytes: doneBytes });
         entry.shown = {
           schedule,
@@ -63,6 +69,7 @@ export class RunningBackups {
           at: shown?.at ?? Date.now(),
           doneBytes,
           totalBytes,
+          part,
           secondsLeft: secondsLeft({
             ...step,
             doneBytes,

@@ -67,7 +67,7 @@ export class PathAbsent extends PlatformError {}
 
 export function notInBackup(path: string): PathAbsent {
   return new PathAbsent('not_found', `The backup has no file or folder "${path}"`, {
-    hint: "Give the path from the volume's root, without its mount path and without symbolic links on the way",
+    hint: 'Give the path from the root of the volume or host folder, without its mount path and without symbolic links on the way',
   });
 }
 

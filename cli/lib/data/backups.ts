@@ -1,4 +1,4 @@
-import { withTimeLeft } from '../../../src/lib/text/time-left.ts';
+import { describeBackupProgress } from '../../../src/api/data/backup-progress.ts';
 import { lstat } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { resolve } from 'node:path';
@@ -53,13 +53,8 @@ export function backupSchedulePath(id: string): `/kith/backup-schedules/${string
   return `/kith/backup-schedules/${encodeURIComponent(id)}`;
 }
 
-/** `52 MB of 80 MB, about 5s left` */
-export function backupProgress({
-  done_bytes: done,
-  total_bytes: total,
-  seconds_left: left,
-}: RunningBackupResource): string {
-  return `${formatBytes(done)} ${total === null ? 'so far' : `of ${formatBytes(total)}`}${withTimeLeft(left)}`;
+export function backupProgress(backup: RunningBackupResource): string {
+  return describeBackupProgress(backup, formatBytes);
 }
 
 export function parseAppAndName(flag: string, text: string): { readonly app: string; readonly name: string } {

@@ -28,6 +28,21 @@ export async function addFolder(
   return added;
 }
 
+/** A restore outlasts the command that began it. Only admins may ask, and a silent host must not hold up the list. */
+export async function printRunningRestores(
+  { api, screen }: Pick<Context, 'api' | 'screen'>,
+  folders: readonly FolderResource[],
+): Promise<void> {
+  const lineOf = async ({ name }: FolderResource): Promise<string | null> => {
+    const progress = await api
+      .get(`/kith/folders/${encodeURIComponent(name)}/restore`, { timeoutMs: PROGRESS_MS })
+      .catch(() => null);
+    return progress?.running === true ? `Restoring ${name}: ${restoreProgress(progress, formatBytes)}` : null;
+  };
+  for (const line of await Promise.all(folders.filter(({ last_backup: last }) => last != null).map(lineOf)))
+    if (line !== null) screen.note(line);
+}
+
 export async function setFolderBackups(
   { api, screen }: Pick<Context, 'api' | 'screen'>,
   name: string,
@@ -62,7 +77,7 @@ export async function restoreFolder(
       world,
       [folder],
       flags.confirm,
-      `This replaces the files in ${path} of the host folder ${folder} with those of backup ${backup}. Kith keeps no copy of the present ones.`,
+      `This replaces the files in ${path} of the host folder ${folder} with those of backup ${backup}. Kith keeps no copy of the present ones`,
     );
   const url = `/kith/folders/${encodeURIComponent(folder)}/restore` as const;
   const done = await screen.progress(

@@ -31,7 +31,9 @@ export type RunningBackupResource = About & {
   readonly schedule: string;
   readonly done_bytes: number;
   readonly total_bytes: number | null;
-  /** For the volume that it is reading, at the pace so far. Older agents omit it. */
+  /** In a backup of the cluster, the part to which the bytes and the time apply, such as `host folder photos`. */
+  readonly part?: string;
+  /** At the pace so far. Older agents omit it. */
   readonly seconds_left?: number | null;
   readonly started_at: string;
 };
@@ -71,11 +73,11 @@ export function copyResource(view: View, present: Present, copy: RecordedCopy): 
     return { ...common, kind: copy.kind, status: away ?? 'succeeded', error: null, bytes: copy.bytes };
   const {
     run: { error },
-    file: { restic, bytes },
+    file: { restic, snapshots, bytes },
   } = copy.stored;
   return {
     ...common,
-    kind: restic === undefined ? 'archive' : 'restic',
+    kind: (restic ?? snapshots) === undefined ? 'archive' : 'restic',
     status: away ?? (error === null ? 'succeeded' : 'partial'),
     error,
     bytes,
@@ -85,13 +87,14 @@ export function copyResource(view: View, present: Present, copy: RecordedCopy): 
 export function runningBackupResource(
   view: View,
   { id, subject, target }: BackupSchedule,
-  { at, doneBytes, totalBytes, secondsLeft = null }: RunningBackup,
+  { at, doneBytes, totalBytes, part, secondsLeft = null }: RunningBackup,
 ): RunningBackupResource {
   return {
     schedule: id,
     ...aboutBackup(view, subject, target),
     done_bytes: doneBytes,
     total_bytes: totalBytes,
+    ...(part !== undefined && { part }),
     seconds_left: secondsLeft,
     started_at: isoTime(at),
   };

@@ -36,7 +36,7 @@ import { makeSnapshot, type SnapshotSource } from '../restic/make-snapshot.ts';
 import type { Repository } from '../restic/repository-files.ts';
 import { resticReader } from '../restic/restic-hosts.ts';
 import { pendingNotes } from '../restic/upkeep.ts';
-import type { BackupJob } from '../running-backups.ts';
+import { type BackupJob, jobOfPart } from '../running-backups.ts';
 import { type TemporaryBlob, packedVolume } from '../temporary-blob.ts';
 import { fetchPieces, writePieces } from './ledger-pieces.ts';
 import { snapshotServer } from './snapshot-server.ts';
@@ -270,7 +270,17 @@ export async function snapshotHere(
 ): Promise<Snapshot> {
   const at = Date.now();
   const last = parent && { peer: parent.peer, file: fileOfSnapshot(repository, parent) };
-  const { sha256: id, bytes, restic } = await makeSnapshot(parts, repository, source, job, last);
+  const {
+    sha256: id,
+    bytes,
+    restic,
+  } = await makeSnapshot(
+    parts,
+    repository,
+    source,
+    jobOfPart(job, partOf(parts.localPeer.view(), source)),
+    last,
+  );
   if (restic === undefined) throw new Error('The backup is not a restic snapshot');
   await parts.resticWorkspace.dropNote(repository.name, `snapshots/${id}`);
   return {
@@ -281,4 +291,11 @@ export async function snapshotHere(
     bytes,
     restic,
   };
+}
+
+function partOf(view: View, source: SnapshotSource): string {
+  if (typeof source === 'string' || 'live' in source) return "the cluster's own files";
+  const app = view.apps.get(source.app);
+  const volume = app?.volumes.get(source.volume);
+  return app === undefined || volume === undefined ? 'a volume' : `volume ${volume.name} of ${app.name}`;
 }

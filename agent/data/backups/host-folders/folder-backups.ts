@@ -26,7 +26,7 @@ import { type BackupParts, RESTIC_MS } from '../parts.ts';
 import type { Repository } from '../restic/repository-files.ts';
 import { repositoryOf } from '../restic/restic-hosts.ts';
 import { pendingNotes } from '../restic/upkeep.ts';
-import type { BackupJob, RunningBackups } from '../running-backups.ts';
+import { type BackupJob, jobOfPart, type RunningBackups } from '../running-backups.ts';
 import {
   type FolderReading,
   type FolderRequest,
@@ -134,7 +134,7 @@ export class AgentFolderBackups implements FolderBackups {
 
   #read(order: ReadOrder, repository: Repository, job: BackupJob): Promise<FolderReading> {
     this.#mustBeAtRest(order.name);
-    return readFolder(this.#parts, repository, order, job);
+    return readFolder(this.#parts, repository, order, jobOfPart(job, `host folder ${order.name}`));
   }
 
   async #answer(asked: FolderRequest): Promise<unknown> {
