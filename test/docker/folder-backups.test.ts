@@ -63,7 +63,6 @@ test('a chosen folder joins the backups of the cluster, and is not changed by th
   await ash.kith(['backups:schedule', 'cluster', '--to', `ash:${cluster.dir}/usb`, '--keep', '1'], { env });
   await expect.poll(backups, WAIT).toMatchObject([{ status: 'succeeded' }]);
   schedule = (await backups())[0]?.schedule ?? '';
-  expect(await ash.call('/kith/copies')).toMatchObject([{ type: 'cluster', kind: 'restic' }]);
   expect((await folder()).last_backup?.bytes).toBeGreaterThan(3 * 1024 ** 2);
   expect([tree(), fs.statSync(at('film.mp4')).ctimeMs]).toEqual(before);
 });
@@ -133,8 +132,9 @@ test('a restore follows no link out of the folder', async () => {
 test('a folder that is added empty serves no dyno and no backup until all of it is restored', async () => {
   const good = await lastId();
   const names = fs.readdirSync(photos, { recursive: true }).length;
+  const { mode } = fs.statSync(photos);
   fs.rmSync(photos, { recursive: true });
-  fs.mkdirSync(photos);
+  fs.mkdirSync(photos, 0o711);
   const added = await ash.json<FolderResource>(['folders:add', 'photos', photos, '--peer', 'birch']);
   expect(added.warnings?.join()).toContain(`kith backups:restore ${good} --folder photos`);
   await expect.poll(folder, WAIT).toMatchObject({ hosts: [{ state: 'unfilled' }] });
@@ -144,6 +144,7 @@ test('a folder that is added empty serves no dyno and no backup until all of it 
   await restore();
   await expect.poll(folder, WAIT).toMatchObject({ hosts: [{ state: 'ready' }] });
   expect(fs.readdirSync(photos, { recursive: true }).length).toBeGreaterThanOrEqual(names);
+  expect(fs.statSync(photos).mode).toBe(mode);
 });
 
 test('a bare mount point neither becomes a backup nor displaces the last one', async () => {

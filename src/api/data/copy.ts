@@ -73,11 +73,12 @@ export function copyResource(view: View, present: Present, copy: RecordedCopy): 
     return { ...common, kind: copy.kind, status: away ?? 'succeeded', error: null, bytes: copy.bytes };
   const {
     run: { error },
-    file: { restic, snapshots, bytes },
+    file: { restic, bytes },
   } = copy.stored;
   return {
     ...common,
-    kind: (restic ?? snapshots) === undefined ? 'archive' : 'restic',
+    // Scripts know each backup of the cluster as an archive, also if its data is in a repository.
+    kind: restic === undefined ? 'archive' : 'restic',
     status: away ?? (error === null ? 'succeeded' : 'partial'),
     error,
     bytes,

@@ -43,6 +43,8 @@ export type AddOrder = {
   readonly root: string;
   /** The raw path at or below which files are replaced. */
   readonly overwrite: string | null;
+  /** The folder itself is new, and gets its former owner and mode. */
+  readonly isNew?: boolean;
   /** The key with which `feedFile` brings the content of the only staged file. */
   readonly feed?: string;
 };
@@ -67,13 +69,14 @@ const REFUSALS = ['EPERM', 'EACCES', 'ENOTSUP', 'ENOSYS', 'EINVAL'];
 
 const feeds = new Map<string, PassThrough>();
 
-export async function addFiles({ staged, root, overwrite, feed }: AddOrder): Promise<AddedFiles> {
+export async function addFiles({ staged, root, overwrite, isNew, feed }: AddOrder): Promise<AddedFiles> {
   const content = feed === undefined ? null : new PassThrough().on('error', () => undefined);
   const work: Work = { ...NOTHING_ADDED, overwrite, content };
   if (feed !== undefined && content !== null) feeds.set(feed, content);
   try {
     await using from = await open(staged, FOLDER);
     await using into = await open(root, FOLDER);
+    if (isNew === true) await imitate(work, into, from, await from.stat({ bigint: true }), 0o700);
     await fill(work, from, into, '');
     return addedTogether(NOTHING_ADDED, work);
   } finally {

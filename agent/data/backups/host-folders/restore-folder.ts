@@ -69,6 +69,8 @@ async function restore(
   if (!overwrites) await mustFit(parts, folder, batches);
   const overwrite = overwrites && path !== null ? rawOf(path) : null;
   const totalBytes = sumOf(batches);
+  const isNew =
+    parts.localPeer.view().folders.get(folder.name)?.get(parts.localPeer.self)?.isUnfilled === true;
   let done = NOTHING_ADDED;
   for (const { paths, bytes } of batches) {
     const earlierBytes = done.bytes;
@@ -83,7 +85,9 @@ async function restore(
     // The files would otherwise go into a bare mount point.
     await mustBeMounted(parts, folder);
     const adding =
-      large === undefined ? calls.addFiles(order) : addLargeFile(parts, backup, large, calls, order, onBytes);
+      large === undefined
+        ? calls.addFiles({ ...order, isNew })
+        : addLargeFile(parts, backup, large, calls, order, onBytes);
     done = addedTogether(done, await adding);
   }
   return { ...done, warnings: [...warningsOf(parts, done)] };

@@ -191,7 +191,7 @@ export const RUNTIME_KINDS = {
       what: `The folder "${name}" ${stateText(state)} on "${host}", so its dynos cannot run there`,
       hint:
         state === 'unfilled'
-          ? `Run \`kith backups:restore ID --folder ${name}\` with the id from \`kith folders\`, or give the files up with \`kith folders:add ${name} --no-backup\``
+          ? `\`kith folders\` shows a running restore, or the id for \`kith backups:restore ID --folder ${name}\`. Or give the files up with \`kith folders:add ${name} --no-backup\``
           : `Check its disk or server. If it has moved, run \`kith folders:add ${name} PATH --peer ${host}\``,
     }),
   },
