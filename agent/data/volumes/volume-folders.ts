@@ -1,4 +1,4 @@
-import { chmod, lstat, mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
+import { chmod, lstat, mkdir, mkdtemp, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { makeFolderDurably, moveDurably, syncFolder } from '../../../outside/replace.ts';
 import type { VolumeId } from '../../../src/ids.ts';
@@ -149,7 +149,7 @@ export class VolumeFolders {
       throw error;
     } finally {
       this.#filling.delete(own);
-      if (work === undefined) await rm(partial, { recursive: true, force: true });
+      if (work === undefined) await removeTree(partial);
       else if (!isKept) await this.#dropUnfinished((name) => name.startsWith(volume));
     }
   }
@@ -195,7 +195,7 @@ export class VolumeFolders {
 
   async scratch(): Promise<ScratchFolder> {
     const path = await mkdtemp(join(this.#dir, '.partial', 'scratch-'));
-    return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
+    return { path, [Symbol.asyncDispose]: () => removeTree(path) };
   }
 
   /** A new name in the trash, for single files that a restore replaces. */

@@ -34,6 +34,7 @@ const TAG_MS = 200;
 
 const STEPS: readonly Step[] = [
   { name: 'the first backup', isFull: true, run: (library) => library.firstBackup() },
+  { name: 'a test restore', isFull: true, run: testRestore },
   { name: 'a search for a deleted file', run: findDeleted },
   { name: 'the first copy, verified', isFull: true, needsCopy: true, run: (library) => library.addHost() },
   {
@@ -61,6 +62,8 @@ export async function playLibrary(
   await using library = await LibraryLab.furnish(options);
   using logs = new DisposableStack();
   logs.defer(() => options.logs !== undefined && library.saveOwnLogs(options.logs));
+  // A real library exceeds the default budget, so its test restores only a sample.
+  await library.sound.kith('protection:set', 'test-budget=1G');
   await library.deploy({ files: 20, databaseBytes: 1e5, isTied: false }, SMALL_APP);
   if (options.hasDocker) await addAlbums(library);
   const { count, videos } = library.photos;
@@ -99,6 +102,12 @@ export async function playLibrary(
   );
   const end = `every name and byte is restored; the lab took ${seconds(performance.now() - began)}`;
   return print(problems.length === 0, end, problems) && isOk;
+}
+
+/** Otherwise the scheduled one would begin during a later step. */
+async function testRestore(library: LibraryLab): Promise<void> {
+  for (const { id, location } of await library.schedules())
+    if (location.endsWith(library.target)) await library.withPassphrase('backups:run', id, '--verify');
 }
 
 async function findDeleted(library: LibraryLab): Promise<void> {

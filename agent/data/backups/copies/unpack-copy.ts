@@ -1,5 +1,5 @@
 import { createReadStream } from 'node:fs';
-import { mkdir, rename, rm } from 'node:fs/promises';
+import { mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { VolumeId } from '../../../../src/ids.ts';
@@ -10,6 +10,7 @@ import { entryIn } from '../../lib/entry-in.ts';
 import type { BackupParts } from '../parts.ts';
 import { restoreSnapshot } from '../restic/restore-snapshot.ts';
 import { readCopy, snapshotIn } from './read-copy.ts';
+import { removeTree } from '../../../lib/files/remove-tree.ts';
 import { isTarSnapshot } from '../restic/tar-snapshot.ts';
 
 /** A database opened with a journal from another instant is corrupt. https://www.sqlite.org/howtocorrupt.html */
@@ -30,7 +31,7 @@ export function filesOf(
     } catch (error) {
       // tar stores a file with several names under the first, which may be outside the path.
       if (path === null || !String(error).includes('Cannot hard link')) throw error;
-      await rm(into, { recursive: true });
+      await removeTree(into);
       await mkdir(into);
       await unpackArchive(readCopy(parts, source, volume), into, onBytes);
     }
