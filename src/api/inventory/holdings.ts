@@ -71,7 +71,7 @@ export function holdingsOf(scene: Scene): readonly Holding[] {
 export function folderHolding(scene: Scene, app: App, name: string): Holding {
   const saved = folderBackups(scene.view, name)
     .filter(({ snapshot }) => snapshot.isShrunk !== true)
-    .map(({ run: { medium: _, ...run }, snapshot: { medium, unread = 0 }, ...backup }) => ({
+    .map(({ run: { medium: _ofTarget, ...run }, snapshot: { medium, unread = 0 }, ...backup }) => ({
       ...scheduledCopy({ ...backup, run: { ...run, ...(medium !== undefined && { medium }) } }),
       mayLack: unread > 0,
     }));

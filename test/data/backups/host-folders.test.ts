@@ -1,6 +1,6 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { addFiles, feedFile } from '../../../agent/data/backups/host-folders/add-files.ts';
 import { BatchPlanner, type SavedEntry } from '../../../src/data/backups/folder-batches.ts';
@@ -104,7 +104,11 @@ test('retention spares the last whole backup of a folder, until its backups are 
   }));
   const expired = (chosen: string[]) =>
     expiredOfSchedule(
-      { backups: { runs }, backedUpFolders: new Map(chosen.map((name) => [name, 'op'])) } as unknown as View,
+      {
+        apps: new Map(),
+        backups: { runs },
+        backedUpFolders: new Map(chosen.map((name) => [name, 'op'])),
+      } as unknown as View,
       schedule,
     ).map(({ serial }) => serial);
   expect(expired(['photos'])).toEqual([4, 1]);

@@ -126,7 +126,7 @@ test('backups stay on their host while the volume is a guest there', () => {
       ...scene.ledger.app(),
       volumes: new Map([[volume.id, away as never]]),
     });
-    return planProtection({ ...scene.sight, view: { ...view, apps } as never }).filter(
+    return planProtection({ ...scene.sight, view: { ...view, apps } }).filter(
       (each) => each.tag === 'write' && each.command.type === 'backup.schedule',
     ).length;
   };

@@ -34,7 +34,7 @@ async function repositoryWith(script: string) {
     ...volume,
     backUp,
     /** Returns the number of files that restic read in its last attempt. */
-    async night(meanwhile: string[] = []) {
+    night: async (meanwhile: string[] = []) => {
       const work = async (tree: StillTree) => {
         const made = await backUp(tree);
         sh(source, meanwhile.shift() ?? '');
@@ -43,7 +43,7 @@ async function repositoryWith(script: string) {
       return (await volume.read(work, { since: () => parent?.at ?? null, filesIn: ({ files }) => files }))
         .read;
     },
-    expectRestored(folder = source) {
+    expectRestored: (folder = source) => {
       const into = join(path, `restored-${parent!.id}`);
       restic(path, 'restore', parent!.id, '--target', into);
       const [restored, own] = [join(into, parent!.top), folder].map((each) =>
