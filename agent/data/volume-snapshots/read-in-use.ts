@@ -42,7 +42,7 @@ export async function readInUse<T>(
 ): Promise<StillResult<T>> {
   const { source, dir, lastPath, isDatabase } = volume;
   await removeTree(dir);
-  // `learn` ends this after six attempts at most.
+  // `learn` ends this after seven attempts at most.
   for (let lessons = known; ;) {
     signal.throwIfAborted();
     volume.mustBeCurrent();

@@ -1,5 +1,6 @@
 import type { BigIntStats } from 'node:fs';
 import {
+  LARGE_FOLDER,
   type Lessons,
   looksForWholes,
   mustStage,
@@ -43,6 +44,8 @@ export class RestingFolders {
   readonly #parts: Parts;
   readonly #busy = new Set<string>();
   readonly #inPlace = new Set<string>();
+  /** The number of names in each folder that may count as large. */
+  readonly #sizes = new Map<string, number>();
   #hasChanged = false;
 
   constructor(parts: Parts) {
@@ -61,12 +64,18 @@ export class RestingFolders {
     const deceiving = { files: new Map<string, string>(), bytes: 0 };
     const withHardLinks = new Set<string>();
     using top = mustOpenInode(root, '.');
-    walkNames(top, '', (path, stats) => {
+    const namesBefore: number[] = [];
+    const leave = (path: string): void => {
+      const names = this.total.names - (namesBefore.pop() ?? 0);
+      if (names >= LARGE_FOLDER.names) this.#sizes.set(path, names);
+    };
+    const visit = (path: string, stats: BigIntStats): void => {
       mustGoOn();
       const [latest, state, kind] = [last.latest(path), stateOf(stats), kindOf(stats)];
       last.note(path, state, latest);
       this.#hasChanged ||= !isKnown || (latest?.at ?? Infinity) > (since ?? 0) || !isSame(latest, stats);
       this.total.names += 1;
+      if (kind === 'folder') namesBefore.push(this.total.names);
       // The private tree leaves devices out.
       if (isUnsettled(stats) || (kind === null && !stats.isSocket()))
         this.#markBusy(kind === 'folder' ? path : parentOf(path));
@@ -83,7 +92,8 @@ export class RestingFolders {
         deceiving.files.set(path, idOf(stats));
         deceiving.bytes += Number(stats.blocks) * 512;
       }
-    });
+    };
+    walkNames(top, '', visit, leave);
     if (isDatabase || this.total.bytes <= SMALL_VOLUME_BYTES) findings.wholes.push('');
     const ignoresCtime = isKnown && this.#stageAll(deceiving);
     for (const folder of lessons.busyFolders) this.#markBusy(folder);
@@ -95,7 +105,9 @@ export class RestingFolders {
   /** If the folder is to be read in place, returns one name in it. See `StillTree.inPlace`. */
   nameIfResting(path: string, { handle, stats }: Inode): string | null {
     const { lessons, last } = this.#parts;
-    if (!readsInPlace(lessons) || this.#busy.has(path) || !isSame(last.latest(path), stats)) return null;
+    const isLarge = (this.#sizes.get(path) ?? -1) >= this.total.names * LARGE_FOLDER.shareOfVolume;
+    if (!readsInPlace(lessons, isLarge) || this.#busy.has(path) || !isSame(last.latest(path), stats))
+      return null;
     if (this.#inPlace.size >= IN_PLACE_MAX && !this.#inPlace.has(path)) return null;
     // Newer versions of restic would take these from the symbolic link.
     if (readXattrs(handle).length > 0) return null;

@@ -5,11 +5,15 @@ import { type Inode, openInode } from './inodes.ts';
 /** Linux's limit, which also bounds the depth. */
 const PATH_BYTES_MAX = 4096;
 
-/** Visits a folder, and then everything below it. It follows no link, whatever a dyno does meanwhile. */
+/**
+ * Visits a folder, and then everything below it. It follows no link, whatever a dyno does meanwhile.
+ * @param leave is called once all of a folder has been visited
+ */
 export function walkNames(
   { handle, stats }: Inode,
   path: string,
   visit: (path: string, stats: BigIntStats) => void,
+  leave?: (path: string) => void,
 ): void {
   if (path.length > PATH_BYTES_MAX) throw new Error('a path in it is too long');
   visit(path, stats);
@@ -17,9 +21,10 @@ export function walkNames(
     const found = lstatSync(pathIn(handle, name), { bigint: true, throwIfNoEntry: false });
     if (found?.isDirectory() === true) {
       using folder = openInode(handle, name);
-      if (folder?.stats.isDirectory() === true) walkNames(folder, `${path}/${name}`, visit);
+      if (folder?.stats.isDirectory() === true) walkNames(folder, `${path}/${name}`, visit, leave);
     } else if (found !== undefined) visit(`${path}/${name}`, found);
   }
+  leave?.(path);
 }
 
 /** Null unless the path leads through folders to a folder. */

@@ -32,7 +32,9 @@ export const TICK_MS_MAX = 2_000;
 export const SMALL_VOLUME_BYTES = 64 * 1024 ** 2;
 /** A file that took longer than a slow upload was edited in place, as databases and logs are. */
 const UPLOAD_BYTES_PER_MS = 100;
+/** After this many attempts that met new or lost names, only large folders are read in place. After one more, none. */
 const MOVES_MAX = 2;
+export const LARGE_FOLDER = { names: 1_000, shareOfVolume: 0.02 } as const;
 
 /** How long a file must have rested to need no staged copy, by the number of attempts that met writes. */
 const REST_MS = [
@@ -66,9 +68,12 @@ export function planStaging(
   return restMs < (isEdited ? needed.edited : needed.other) ? 'if-few' : 'no';
 }
 
-/** Otherwise every resting file gets a hard link, which no deletion or rename can disturb. */
-export function readsInPlace({ moves }: Lessons): boolean {
-  return moves < MOVES_MAX;
+/**
+ * Otherwise each file in a resting folder gets a hard link, which no deletion or rename can disturb. Uploads go into many
+ * small folders at random, while a large one that has rested so far will probably go on resting.
+ */
+export function readsInPlace({ moves }: Lessons, isLarge: boolean): boolean {
+  return moves < MOVES_MAX + Number(isLarge);
 }
 
 /** Whether the attempt may be the last, and so must know what the `wholes` are. */

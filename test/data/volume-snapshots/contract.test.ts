@@ -10,7 +10,7 @@ import { tempDir } from '../../helpers/temp-dir.ts';
 import { removeTree } from '../../../agent/lib/files/remove-tree.ts';
 
 describeChangeTracker('a still tree that reads resting folders in place', () => track(NO_LESSONS));
-describeChangeTracker('a still tree that links every file', () => track({ ...NO_LESSONS, moves: 2 }));
+describeChangeTracker('a still tree that links every file', () => track({ ...NO_LESSONS, moves: 3 }));
 
 async function track(lessons: Lessons): Promise<ChangeTracker> {
   const { path } = await tempDir();
@@ -21,7 +21,7 @@ async function track(lessons: Lessons): Promise<ChangeTracker> {
     folder: source,
     async capture({ onFreeze, onThaw, read }) {
       // A folder rests once the kernel's clock has moved on.
-      if (readsInPlace(lessons)) await sleep(110);
+      if (readsInPlace(lessons, true)) await sleep(110);
       const freezer: Freezer = {
         mapped: async () => new Set(),
         opened: async () => new Set(),
