@@ -160,7 +160,8 @@ test('the homelab guide ends with a backup, and a program that would fail over',
   await firstBackup();
   expect(readdirSync(nas).join()).toContain('kith-cluster-');
   await until('/kith/apps/memos/volumes', [{ live_copy: { fails_over: true } }]);
-  expect(await guide.finish()).toMatch(/Volume data of memos: live copy on (ash|birch)/);
+  // The last step needs Docker. test/docker/folder-backups.test.ts covers its folder.
+  expect(await guide.through('kith doctor')).toMatch(/Volume data of memos: live copy on (ash|birch)/);
 });
 
 test('the app guide ends with an app at its domain, and a backup that restores', async () => {

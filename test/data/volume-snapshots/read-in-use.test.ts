@@ -132,6 +132,17 @@ test('shares its list with an agent of format 22, which expects a row for each f
   expect(attempts.map(({ ignoresCtime }) => ignoresCtime)).toEqual([false, false, true]);
 });
 
+test('uploads into many small folders leave a large library without links', async () => {
+  const { source, read, attempts } = await volumeWith(
+    `mkdir library 1 2 3; touch -d 2020-01-01 library/{1..1000} {1,2,3}/old`,
+  );
+  const before = sh(source, `cd library; ${CTIMES}`);
+  const upload = ({ folder }: StillTree) =>
+    sh(source, `touch ${attempts.length}/new; cd ${folder}; echo ?/new`);
+  expect(await read(upload)).toBe('1/new 2/new\n');
+  expect(sh(source, `cd library; ${CTIMES}`)).toBe(before);
+});
+
 test('links every file for a reader that does not follow the links', async () => {
   const { read } = await volumeWith(`mkdir a; echo 1 | tee a/1 a/2; ${AGE} a/*; ${LOG}`);
   const count = ({ folder }: StillTree) => Number(sh(folder, 'find . -type f | wc -l'));
