@@ -30,7 +30,7 @@ export function HostFolders(): VNode | null {
           Hosts: ({ name, hosts }) =>
             hosts.length === 0 ? (
               <>
-                None. Run <code>kith folders:add {name} PATH</code>
+                None. Run <code>{`kith folders:add ${name} PATH`}</code>
               </>
             ) : (
               hosts.map(({ peer, path, state }) => (

@@ -23,8 +23,8 @@ type Step = {
 /** What any other step may use: this share of the library's bytes, some more for each name, and a fixed amount. */
 const SHARE_MAX = 0.02;
 const LIMITS = [
-  // Linux may have dropped the inodes and folders from its cache.
-  { key: 'diskReadBytes', verb: 'read from the disks at most', perName: 1_000, fixed: 20e6 },
+  // Linux may drop the inodes and folders from its cache before each walk, which then reads about 500 bytes for a name.
+  { key: 'diskReadBytes', verb: 'read from the disks at most', perName: 3_000, fixed: 20e6 },
   // Each of restic's passes reads its index and its cached folders. The agent reads its code, and /proc all the time.
   { key: 'readBytes', verb: 'read in all at most', perName: 3_500, fixed: 200e6 },
   { key: 'writtenBytes', verb: 'write at most', perName: 500, fixed: 50e6 },
