@@ -16,6 +16,8 @@ type Step = {
   readonly prepare?: (library: LibraryLab) => Promise<unknown>;
   /** It may read and write the whole library. Later steps need it, so its failure ends the lab. */
   readonly isFull?: true;
+  /** How often a backup may have to go through the names, because files change under it. */
+  readonly attempts?: number;
   readonly needsCopy?: true;
   readonly needsDocker?: true;
 };
@@ -43,8 +45,8 @@ const STEPS: readonly Step[] = [
     needsCopy: true,
     run: (library) => library.night(),
   },
-  { name: 'a night with a tagger', run: nightWithTagger },
-  { name: 'a night with SQLite and uploads', run: busyNight },
+  { name: 'a night with a tagger', attempts: 3, run: nightWithTagger },
+  { name: 'a night with SQLite and uploads', attempts: 3, run: busyNight },
   { name: 'an update with a restore point', run: update },
   { name: 'a reboot and the return home', run: (library) => library.reboot() },
   { name: "a night without the copy's host", needsCopy: true, run: nightWithoutCopy },
@@ -83,8 +85,9 @@ export async function playLibrary(
     try {
       await step.prepare?.(library);
       const cost = await library.measure(() => step.run(library));
+      // What the disks deliver must stay below one reading of the videos, however many attempts there are.
       const broken = limits.flatMap(({ key, bytes, text }) =>
-        !step.isFull && cost[key] > bytes ? text : [],
+        !step.isFull && cost[key] > bytes * (key === 'diskReadBytes' ? 1 : (step.attempts ?? 1)) ? text : [],
       );
       const notes = [...library.remarks.splice(0), ...broken];
       isOk = print(broken.length === 0, `${step.name}: ${describe(cost, step)}`, notes) && isOk;
