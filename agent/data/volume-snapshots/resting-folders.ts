@@ -46,6 +46,8 @@ export class RestingFolders {
   readonly #inPlace = new Set<string>();
   /** The number of names in each folder that may count as large. */
   readonly #sizes = new Map<string, number>();
+  /** The folders in which earlier attempts met new or lost names, and those above them. */
+  readonly #nearMoves = new Set(['']);
   #hasChanged = false;
 
   constructor(parts: Parts) {
@@ -96,7 +98,10 @@ export class RestingFolders {
     walkNames(top, '', visit, leave);
     if (isDatabase || this.total.bytes <= SMALL_VOLUME_BYTES) findings.wholes.push('');
     const ignoresCtime = isKnown && this.#stageAll(deceiving);
-    for (const folder of lessons.busyFolders) this.#markBusy(folder);
+    for (const folder of lessons.busyFolders) {
+      this.#markBusy(folder);
+      addWithParents(this.#nearMoves, folder);
+    }
     // A link to a file would change its ctime under its other names too.
     if (!withHardLinks.isDisjointFrom(this.#busy)) for (const folder of withHardLinks) this.#markBusy(folder);
     return ignoresCtime;
@@ -105,8 +110,11 @@ export class RestingFolders {
   /** If the folder is to be read in place, returns one name in it. See `StillTree.inPlace`. */
   nameIfResting(path: string, { handle, stats }: Inode): string | null {
     const { lessons, last } = this.#parts;
-    const isLarge = (this.#sizes.get(path) ?? -1) >= this.total.names * LARGE_FOLDER.shareOfVolume;
-    if (!readsInPlace(lessons, isLarge) || this.#busy.has(path) || !isSame(last.latest(path), stats))
+    if (
+      !readsInPlace(lessons, this.#isInLargeBranch(path)) ||
+      this.#busy.has(path) ||
+      !isSame(last.latest(path), stats)
+    )
       return null;
     if (this.#inPlace.size >= IN_PLACE_MAX && !this.#inPlace.has(path)) return null;
     // Newer versions of restic would take these from the symbolic link.
@@ -161,9 +169,20 @@ export class RestingFolders {
     if (path !== null && wholes.length < WHOLES_MAX) wholes.push(path);
   }
 
-  #markBusy(folder: string): void {
-    for (let path = folder; !this.#busy.has(path); path = parentOf(path)) this.#busy.add(path);
+  /** Whether the folder lies in a large one that branches off from the ways to such names. */
+  #isInLargeBranch(folder: string): boolean {
+    let branch = folder;
+    while (!this.#nearMoves.has(parentOf(branch))) branch = parentOf(branch);
+    return (this.#sizes.get(branch) ?? -1) >= this.total.names * LARGE_FOLDER.shareOfVolume;
   }
+
+  #markBusy(folder: string): void {
+    addWithParents(this.#busy, folder);
+  }
+}
+
+function addWithParents(folders: Set<string>, folder: string): void {
+  for (let path = folder; !folders.has(path); path = parentOf(path)) folders.add(path);
 }
 
 function stateOf(stats: BigIntStats): FileState {

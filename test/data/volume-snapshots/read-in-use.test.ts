@@ -134,7 +134,7 @@ test('shares its list with an agent of format 22, which expects a row for each f
 
 test('uploads into many small folders leave a large library without links', async () => {
   const { source, read, attempts } = await volumeWith(
-    `mkdir library 1 2 3; touch -d 2020-01-01 library/{1..1000} {1,2,3}/old`,
+    `mkdir -p library/{a,b,edited} 1 2 3; touch -d 2020-01-01 library/{a,b}/{1..500} {1,2,3}/old; touch library/edited/photo`,
   );
   const before = sh(source, `cd library; ${CTIMES}`);
   const upload = ({ folder }: StillTree) =>
