@@ -60,7 +60,7 @@ export class RunningBackups {
       signal: AbortSignal.any([closing, entry.stop.signal]),
       report(doneBytes, totalBytes, part) {
         const { shown } = entry;
-        // Each volume, and each attempt at one, has a pace of its own.
+        // The estimate starts again for each volume, and for each attempt.
         if (shown === null || shown.part !== part || shown.doneBytes === 0 || doneBytes < shown.doneBytes)
           Object.assign(step, { began: performance.now(), skippedBytes: doneBytes });
         entry.shown = {

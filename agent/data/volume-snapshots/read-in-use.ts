@@ -59,7 +59,7 @@ export async function readInUse<T>(
     const dismantled = await thread.ask({ tag: 'dismantle' });
     signal.throwIfAborted();
     const { findings, files } = outcome === undefined ? dismantled : await thread.ask({ tag: 'check', at });
-    // A file that vanishes from a resting folder fails the work, but that is no fault of the target.
+    // restic fails if a file vanishes from a resting folder. That only calls for another attempt.
     if (outcome?.status === 'rejected' && !findings.hasMoved) throw outcome.reason;
     // The work must have followed the links, or a backup could lack most of the volume.
     const isShort =

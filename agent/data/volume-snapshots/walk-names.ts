@@ -6,7 +6,7 @@ import { type Inode, openInode } from './inodes.ts';
 const PATH_BYTES_MAX = 4096;
 
 /**
- * Visits a folder, and then everything below it. It follows no link, whatever a dyno does meanwhile.
+ * Visits a folder, and then everything below it. It never follows a link, even one that a dyno makes meanwhile.
  * @param leave is called once all of a folder has been visited
  */
 export function walkNames(

@@ -13,7 +13,7 @@ export type Lessons = {
   readonly restless: ReadonlySet<string>;
   /** Not to be read in place. */
   readonly busyFolders: ReadonlySet<string>;
-  /** Files and folders that are worthless unless all of each shows one instant. */
+  /** Databases and the like, whose files must all come from the same instant. */
   readonly wholes: readonly string[];
 };
 

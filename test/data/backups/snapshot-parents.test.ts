@@ -16,7 +16,7 @@ const nights = (readers: string, bytes = 2 ** 40) =>
     return { schedule: 's', peer: HOME, error: null, file: { snapshots: { repository: 'r', list } } };
   }) as unknown as BackupRun[];
 
-test('a host compares with its own newest snapshot, whoever has read the volume since', () => {
+test('a host compares with its own newest snapshot, even if another host has made a later one', () => {
   expect(snapshotsBy(nights('cchch'), 'r', VOLUME, HOME).map(({ sha256 }) => sha256)).toEqual([
     'night-2',
     'night-4',

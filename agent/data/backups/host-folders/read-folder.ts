@@ -126,7 +126,7 @@ async function localTarget({ localPeer }: BackupParts, { target }: Repository): 
   return await helperCalls(target.path).realpath(target.path);
 }
 
-/** A backup of its own repository would double each night. */
+/** If a backup included its own repository, it would double in size each night. */
 function flagsFor(
   { localPeer }: BackupParts,
   { name, root, found }: ReachedFolder,
