@@ -67,6 +67,7 @@ test('a rollback is a new release with the slug and the config of the old one', 
   const back = await api.call('POST', '/apps/blog/releases', body, headers);
   expect(back.status).toBe(201);
   expect(back.body).toMatchObject({ version: 5, description: 'Rollback to v3', output_stream_url: null });
+  expect(back.body).toHaveProperty('rollback', true);
   expect((await api.call('GET', '/apps/blog/config-vars')).body).toEqual({});
   expect((await api.call('POST', '/apps/blog/releases', body, headers)).body).toEqual(back.body);
   expect((await api.call('POST', '/apps/blog/releases', { release: 'v1' })).status).toBe(422);

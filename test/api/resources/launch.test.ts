@@ -5,7 +5,7 @@ import { releaseUuid } from '../../../src/api/ids.ts';
 import { lookAtLaunch } from '../../../src/api/deploys/launch.ts';
 import { dynoOf, releaseOf } from '../../cli/resources.ts';
 import { app, release, slugOf } from './builders.ts';
-import { hopelessDynos } from '../../../src/outcomes/judge/hopeless-dynos.ts';
+import { crashFailure, hopelessDynos } from '../../../src/outcomes/judge/hopeless-dynos.ts';
 import { releaseResource } from '../../../src/api/deploys/release.ts';
 import { awaitsStandby, OUTCOME_MS_MAX, verdictOn } from '../../../src/api/deploys/verdict.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -76,6 +76,17 @@ test('keeps waiting for a dyno that has crashed only a few times or is starting 
   const old = dyno({ state: 'up', created_at: '2026-01-01T00:00:00Z' });
   const replacement = { ...crashed, created_at: '2026-01-02T00:00:00Z' };
   expect(hopelessDynos([old, replacement], release)).toEqual([replacement]);
+});
+
+test.for([
+  ['a tag on a running dyno', { overdue: true, check_problem: 'is still sick' }, true],
+  ['a tag on an ended dyno', { ended_overdue: true, crashes: 1, last_end: 'was still sick' }, true],
+  ["an older agent's sentence", { check_problem: 'never passed its health check' }, true],
+  ['a check that may still pass', { check_problem: 'is still sick' }, false],
+] as const)('tells whether a health check has failed for good, given %s', ([, fields, hasFailed]) => {
+  const sick = dyno({ state: 'starting', ...fields });
+  const causes = hopelessDynos([sick], releaseUuid(v3.id)).map((each) => crashFailure(each).cause);
+  expect(causes).toEqual(hasFailed ? ['health_check'] : []);
 });
 
 test('a push does not count the time that its dyno waits for a busy host', () => {
