@@ -45,6 +45,8 @@ jobs:
         with:
           name: release
       - run: sudo sh files/install.sh
+      # The installer only orders the stack, and the self-test refuses to start without it.
+      - run: sudo kith stack --wait
       - run: sudo kith doctor --try
       - if: failure()
         run: sudo journalctl --unit kith --no-pager --lines 500

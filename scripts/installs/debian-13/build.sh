@@ -3,6 +3,8 @@
 # It runs in a mount namespace of its own. $1 is the text of set-up.sh.
 # shellcheck disable=SC2016 # apt expands this.
 mirror=$(apt-get indextargets --format '$(SITE)' 'Origin: Debian' 'Label: Debian' | head -n 1)
+# Debian's cloud images name a list of mirrors, which the new system would lack.
+case $mirror in mirror+file:*) mirror=$(awk '$1 ~ /^https?:/ { print $1; exit }' "${mirror#mirror+file:}") ;; esac
 : "${mirror:?apt knows no Debian mirror. Run this lab on Debian, after apt-get update}"
 mmdebstrap --variant=apt --skip=cleanup/apt/lists --dpkgopt=force-unsafe-io \
   --include='apparmor busybox-static ca-certificates containerd curl dbus git iproute2 iptables libatomic1' \
