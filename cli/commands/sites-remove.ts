@@ -5,15 +5,21 @@ import { confirm } from '../lib/line/confirm.ts';
 export default defineCommand({
   args: { name: { is: 'required', summary: 'name of the site' } },
   flags: { confirm: confirmFlag('NAME', 'name of the site, to skip the prompt') },
-  details: 'Works at the office and at the site, also without contact. The site keeps its apps and data.',
+  details:
+    'Works at the office and at the site, also without contact. The site keeps its apps and data, but loses its backups at the office.',
   async run({ api, args, flags, screen, world }) {
-    const { id, name, side } = await api.get(`/kith/sites/${encodeURIComponent(args.name)}`);
+    const site = await api.get(`/kith/sites/${encodeURIComponent(args.name)}`);
+    const { id, name, side } = site;
     const other = side === 'office' ? `the site ${name}` : 'the office';
+    const loss =
+      site.office_backup?.last_at == null
+        ? ''
+        : `, but its backups at the office can never be restored. To replace a dead or stolen box, run \`kith sites:add ${name} --replace\` instead`;
     await confirm(
       world,
       name,
       flags.confirm,
-      `This ends the link to ${other}. The site keeps its apps and data`,
+      `This ends the link to ${other}. The site keeps its apps and data${loss}`,
     );
     const removed = await screen.progress(`Ending the link to ${other}`, () =>
       api.delete(`/kith/sites/${id}`),

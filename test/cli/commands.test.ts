@@ -1124,3 +1124,15 @@ test('`kith schedule --dyno` needs a job, and selects that run in JSON too', asy
   const { stdout } = await kith(api, 'schedule abc --dyno scheduler.2 -a blog --json');
   expect(JSON.parse(stdout)).toEqual({ runs: [{ dyno: 'scheduler.2' }] });
 });
+
+test.for([
+  ['warns that its backups are lost', '2026-01-01T03:00:00Z', true],
+  ['says nothing of backups if it has none', null, false],
+] as const)('the question before a site is removed %s', async ([, last_at, warns]) => {
+  const site = { id: 'a1', name: 'leeds', side: 'office', office_backup: { last_at } };
+  await using stub = await StubApi.start();
+  stub.on('GET /kith/sites/leeds', site);
+  const { stderr } = await kith(stub, 'sites:remove leeds');
+  expect(stderr).toContain('Add --confirm leeds');
+  expect(stderr.includes('kith sites:add leeds --replace')).toBe(warns);
+});
