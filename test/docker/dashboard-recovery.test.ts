@@ -45,7 +45,7 @@ test('an owner installs an app, backs it up and replaces its dead host, all in t
 
   await ui.go('');
   await page.getByRole('link', { name: 'Choose an app' }).click();
-  await page.getByRole('link', { name: /^memos/ }).click();
+  await page.getByRole('link', { name: /^Memos/ }).click();
   await ui.fillIn({
     'Host for data and devices': 'birch',
     'Registry mirror': registry.host,

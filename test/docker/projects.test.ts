@@ -113,13 +113,13 @@ test('starts with the earlier scale, and destroys the project', async () => {
   await ui.sees('family is destroyed');
   expect(await ash.call('/apps')).toEqual([]);
   await ui.go('files');
-  await ui.button('Project of family-site').first().click();
+  await ui.button('Compose file of family-site').first().click();
   await ui.sees('PASSWORD=hunter2', 'dialog');
 });
 
 test('restores the project from the trash, with its scale', async () => {
   await ui.go('');
-  await ui.act('Restore family', {}, 'Restore');
+  await ui.act('Undo destroying family', {}, 'Restore');
   await answers(ash, 'family-site', /hunter2 note/);
   expect(await ash.call('/apps/family-site/formation')).toMatchObject([{ quantity: 2 }]);
   await ui.go('projects/family');
