@@ -34,7 +34,8 @@ async function watched() {
   const facts: DiskFact[] = [];
   const dispatch = (event: PeerEvent) => void (event.tag === 'resources' && facts.push(event.disk));
   const watch = new DiskWatch(join(dir.path, 'data'), 'ash');
-  watch.watch({ dispatch, storeError: null }, end.signal, () => {}, 100);
+  // A probe that takes two looks counts as stuck. With shorter pauses, a busy host would never see the disk recover.
+  watch.watch({ dispatch, storeError: null }, end.signal, () => {}, 500);
   const probe = join(dir.path, 'data/volumes/.probe');
   await eventually(() => statSync(probe, { throwIfNoEntry: false })?.size === 1024 ** 2, WITHIN);
   return { sh, facts, watch, probe };
