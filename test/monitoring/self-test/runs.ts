@@ -4,6 +4,8 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect } from 'vitest';
+import type { EventResource } from '../../../src/api/monitoring/event.ts';
+import { SHORTAGES } from '../../../src/monitoring/problems/kinds/shared.ts';
 import { STEP_IDS, type StepId } from '../../../cli/lib/monitoring/self-test/options.ts';
 import type { TryReport } from '../../../cli/lib/monitoring/self-test/report.ts';
 import { agentLauncher } from '../../../scripts/lib/agent-process.ts';
@@ -72,12 +74,14 @@ export async function traces(peer: Peer): Promise<Record<string, unknown>> {
   ];
   const apps = await peer.call<{ name: string; updated_at: string }[]>('/apps');
   const dynos = await Promise.all(apps.map(({ name }) => peer.dynos(name)));
-  const { events } = await peer.call<{ events: { message: string }[] }>('/kith/events?limit=500');
+  const { events } = await peer.call<{ events: EventResource[] }>('/kith/events?limit=500');
+  // Other tests may overload the computer, which is no trace of the run.
+  const own = events.filter(({ incident }) => !SHORTAGES.some((problem) => problem === incident?.problem));
   return {
     ...Object.fromEntries(await Promise.all(lists.map(async (path) => [path, await peer.call(path)]))),
     apps: apps.map(({ name, updated_at }) => [name, updated_at]),
     dynos: dynos.flat().map(({ id, state }) => [id, state]),
-    events: events.map(({ message }) => message),
+    events: own.map(({ message }) => message),
     copies: await peer.call('/kith/copies/others'),
     files: globSync(['{volumes,volumes/.trash,leases}/[!.]*', 'self-test*'], { cwd: peer.dir }).toSorted(),
   };
