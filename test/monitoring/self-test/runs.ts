@@ -75,7 +75,7 @@ export async function traces(peer: Peer): Promise<Record<string, unknown>> {
   const apps = await peer.call<{ name: string; updated_at: string }[]>('/apps');
   const dynos = await Promise.all(apps.map(({ name }) => peer.dynos(name)));
   const { events } = await peer.call<{ events: EventResource[] }>('/kith/events?limit=500');
-  // Other tests may overload the computer, which is no trace of the run.
+  // Other tests may overload the computer. The self-test did not cause those incidents.
   const own = events.filter(({ incident }) => !SHORTAGES.some((problem) => problem === incident?.problem));
   return {
     ...Object.fromEntries(await Promise.all(lists.map(async (path) => [path, await peer.call(path)]))),
