@@ -51,6 +51,11 @@ test('one setting backs a site up at its office', TEST, async () => {
   expect(await office.kith(['sites'])).toContain('BACKUP');
 });
 
+test('both ends warn that removing the site costs its backups', TEST, async () => {
+  expect((await office.tryKith(['sites:remove', 'leeds'])).stderr).toContain('can never be restored');
+  expect((await dead.tryKith(['sites:remove', 'leeds'])).stderr).toContain('loses any backups');
+});
+
 test('an admin backs it up at once', TEST, async () => {
   const [before, startedAt] = [readdirSync(folder), Date.now()];
   const schedule = officeScheduleId((await backedUpAfter(0)).id);
