@@ -126,6 +126,26 @@ test("says how to keep Laravel's tables, if they are in SQLite", { timeout: PACK
   expect((await peer.build(app, files)).output).not.toContain('SQLite');
 });
 
+const OWN_KEY = `APP_KEY="base64:${'a'.repeat(43)}="\n`;
+
+test.for([
+  ['no .env', {}, true],
+  ['an empty key in .env', { '.env': 'APP_KEY=\n' }, true],
+  ['a key in .env', { '.env': OWN_KEY }, false],
+  ['a key in .env.production', { '.env.production': OWN_KEY }, false],
+  ['a key in a file that it does not read', { '.env': OWN_KEY, '.env.production': '' }, true],
+] as const)(
+  'makes a key only if Laravel would have none: %s',
+  { timeout: PACK_MS },
+  async ([, files, isMade]) => {
+    await using peer = await openBuildPeer();
+    const app = peer.localPeer.createApp('shop');
+    const { outcome, output } = await peer.build(app, { artisan: '', 'index.php': '', ...files });
+    expect(outcome.status, output).toBe('succeeded');
+    expect(output.includes('the app needs: APP_KEY')).toBe(isMade);
+  },
+);
+
 test.each([true, false])(
   "builds Laravel's assets with Composer's packages (strict: %s)",
   { timeout: PACK_MS },
