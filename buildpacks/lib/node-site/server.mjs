@@ -18,10 +18,10 @@ const files = new Files(realpathSync(join(app, made.root)), site);
 const isWelcome = site.basicAuth ? openPasswords(passwordLines()) : () => true;
 
 function passwordLines() {
-  const own =
-    env.BASIC_AUTH_USERNAME === undefined
-      ? []
-      : [`${env.BASIC_AUTH_USERNAME}:${env.BASIC_AUTH_PASSWORD ?? ''}`];
+  const { BASIC_AUTH_USERNAME: name, BASIC_AUTH_PASSWORD: password } = env;
+  if (name !== undefined && password === undefined)
+    console.error('The user in BASIC_AUTH_USERNAME cannot sign in until you set BASIC_AUTH_PASSWORD');
+  const own = name === undefined || password === undefined ? [] : [`${name}:${password}`];
   try {
     return [...readFileSync(resolve(app, site.htpasswd), 'utf8').split('\n'), ...own];
   } catch {

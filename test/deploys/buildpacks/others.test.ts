@@ -53,6 +53,16 @@ test('uses the root from static.json and rejects a missing folder', { timeout: P
   expect(output).toContain('static.json sets root to "dist", but there is no such folder.');
 });
 
+test('warns if index.html lies beside the folder that is served', { timeout: PACK_MS }, async () => {
+  await using peer = await openBuildPeer();
+  const app = peer.localPeer.createApp('site');
+  const files = { 'index.html': 'Hi', 'public/logo.txt': '' };
+  expect((await peer.build(app, files)).output).toContain('Your index.html is not served');
+  const { output } = await peer.build(app, { ...files, 'static.json': '{"root": "."}' });
+  expect(output).toContain('Serving "."');
+  expect(output).not.toContain('not served');
+});
+
 async function wheelApp(dir: string): Promise<void> {
   await writeFiles(dir, {
     'requirements.txt': 'tiny==1.0\n',

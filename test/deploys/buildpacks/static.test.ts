@@ -150,6 +150,14 @@ test('enforces https_only, canonical_host and basic authentication', async () =>
   );
 });
 
+test('admits nobody while the user has no password', async () => {
+  const use = async (ask: Ask) => {
+    expect((await ask('/')).status).toBe(401);
+    expect((await ask('/', { authorization: `Basic ${btoa('ann:')}` })).status).toBe(401);
+  };
+  await serve({ 'dist/index.html': 'home' }, use, { BASIC_AUTH_USERNAME: 'ann' });
+});
+
 test('proxies requests and rewrites upstream redirects', async () => {
   const other = createServer((asked, response) => {
     void text(asked).then((body) => {
