@@ -22,6 +22,8 @@ jobs:
           persist-credentials: false
       - run: scripts/release/build.sh "$GITHUB_REF_NAME" "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases" "$RUNNER_TEMP/release"
       - run: scripts/release/try.sh "$RUNNER_TEMP/release"
+      - if: failure()
+        run: tail -n 200 /tmp/kith-*/*.log
       - uses: actions/upload-artifact@v6
         with:
           name: release
@@ -47,6 +49,8 @@ jobs:
       - run: sudo sh files/install.sh
       # The installer only orders the stack, and the self-test refuses to start without it.
       - run: sudo kith stack --wait
+      # Without Docker, the self-test would skip its steps for containers, and pass.
+      - run: sudo kith stack --json | jq -e '.engine.present and .hosts[0].runtime == "docker"'
       - run: sudo kith doctor --try
       - if: failure()
         run: sudo journalctl --unit kith --no-pager --lines 500

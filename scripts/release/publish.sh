@@ -13,7 +13,8 @@ fail() {
 tag=$1
 # `kith upgrade` takes the latest release, and GitHub would give that mark to a later patch of an older version.
 highest=$({ echo "$tag"; git tag --list 'v[0-9]*'; } | grep -v -e - | sort --version-sort | tail -n 1)
-isLatest=$([ "$highest" = "$tag" ] && echo true || echo false)
+# The mark is the default. GitHub may refuse a request for it, because gh starts with a draft.
+notLatest=$([ "$highest" = "$tag" ] || echo --latest=false)
 cd "$2/files"
 [ -f "kith-${tag#v}.tgz" ] || fail "\"$2\" does not hold the release $tag"
 sha256sum --check --quiet SHA256SUMS
@@ -38,5 +39,5 @@ case $tag in
   *) isPrerelease=false ;;
 esac
 # gh keeps the release as a draft until all its files have arrived.
-gh release create "$tag" --verify-tag --prerelease="$isPrerelease" --latest="$isLatest" \
+gh release create "$tag" --verify-tag --prerelease="$isPrerelease" ${notLatest:+"$notLatest"} \
   --title "Kith ${tag#v}" --notes-file ../notes.md ./*

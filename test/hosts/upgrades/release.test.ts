@@ -86,7 +86,7 @@ test('publishing signs every file only if it has a key, and refuses a bad key or
   const tags = (...names: string[]) =>
     writeFileSync(join(dir.path, 'git'), `#!/bin/sh\nprintf '%s\\n' ${names.join(' ')}\n`, { mode: 0o755 });
   tags('v0.9.0', 'v1.0.0', 'v1.1.0-rc.1');
-  expect(publish('').stdout).toContain('--latest=true');
+  expect(publish('').stdout).toMatch(/--prerelease=false --title/);
   tags('v1.0.0', 'v1.10.0');
   expect(publish('').stdout).toContain('--latest=false');
   const key = createKey(join(dir.path, 'release'));
