@@ -83,7 +83,7 @@ async function takeover({ boot }: Lab): Promise<void> {
   await host.sh(INSTALL);
   await host.until(`${getHello(8080)} && ${READ_NOTE}`);
   await host.sh(
-    `${inDyno('touch /tmp/same-dyno')}; sudo kill -9 $(pgrep -P $(systemctl show -P MainPID kith)); ${getHello(8080)}`,
+    `${inDyno('touch /tmp/same-dyno')}; sudo kill -9 $(pgrep -P $(sudo systemctl show -P MainPID kith)); ${getHello(8080)}`,
   );
   await host.until(inDyno('test -e /tmp/same-dyno'));
   await assert.rejects(host.sh('sudo kith service:install --api 22'), /failed to start.*22/s);
