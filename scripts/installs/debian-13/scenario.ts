@@ -90,7 +90,7 @@ async function installAgain(host: LabHost): Promise<void> {
 }
 
 async function importStack(host: LabHost): Promise<void> {
-  await host.until(`kith stack | grep 'GB in "/var/lib/containerd"'`);
+  await host.until(`kith stack | grep 'MiB in "/var/lib/containerd"'`);
   await host.sh('kith stack:cancel; kith stack:import /files/stack.tar.zst');
   await host.sh(awaitLog('kith', '"ready":true.*"runtime":"docker"'));
 }
