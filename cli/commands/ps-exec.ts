@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { defaultDyno, DYNO_FLAG } from '../lib/dynos/run/default-dyno.ts';
-import { commandLine, ENV_FLAG, parseEnv } from '../lib/dynos/run/one-off.ts';
+import { commandLine, ENV_FLAG, parseEnv, SCRIPT_HELP } from '../lib/dynos/run/one-off.ts';
 import { runAttached } from '../lib/dynos/run/run-attached.ts';
 import { terminalOf } from '../lib/line/terminal.ts';
 
@@ -15,7 +15,8 @@ export default defineCommand({
   },
   details:
     "The command runs alongside the dyno's process, with the same files and environment, and is stopped when the dyno stops. " +
-    "The app's log records who ran a command.",
+    "The app's log records who ran a command. " +
+    SCRIPT_HELP,
   examples: ['kith ps:exec', 'kith ps:exec --dyno worker.2 ps aux', 'kith ps:exec "cat log/*.log" > all.log'],
   async run(context) {
     const { api, screen, args, flags, world } = context;

@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { commandLine, ONE_OFF_FLAGS, startOneOff } from '../lib/dynos/run/one-off.ts';
+import { commandLine, ONE_OFF_FLAGS, SCRIPT_HELP, startOneOff } from '../lib/dynos/run/one-off.ts';
 import { runAttached } from '../lib/dynos/run/run-attached.ts';
 import { terminalOf } from '../lib/line/terminal.ts';
 import { warnOfUnmounted } from '../lib/dynos/run/warn-of-unmounted.ts';
@@ -21,7 +21,8 @@ export default defineCommand({
   details:
     'The dyno stops when the command exits, when you disconnect (SIGHUP, then SIGKILL 20 s later), after an hour without input or ' +
     'output, or after one day. Flags at the end go to Kith if none of its flags came before the command. ' +
-    'So does an `--app` or `--remote` that names another app, unless you named an app before. Put `--` before the command to pass all flags on.',
+    'So does an `--app` or `--remote` that names another app, unless you named an app before. Put `--` before the command to pass all flags on. ' +
+    SCRIPT_HELP,
   examples: [
     'kith run bash',
     'kith run --app blog rake db:migrate',

@@ -138,6 +138,19 @@ test('the words of a command are joined as the Heroku CLI joins them', () => {
 });
 
 test.each([
+  ['for f in a b; do echo data/$f; done', 'data/a\ndata/b'],
+  ['dir=old; echo "data/${dir}" $OUTER', 'data/old outer'],
+  ['echo a b | while read -r x y; do echo $y $x; done', 'b a'],
+  ['for f in a; do echo \\$f; done', 'a'],
+  ['OUTER=$OUTER:more && echo $OUTER', 'outer:more'],
+  ["echo 'a=1;OUTER=$OUTER'", 'a=1;OUTER=outer'],
+])('a script for `sh -c` sees its own variables: %s', (script, output) => {
+  const env = { PATH: process.env['PATH'], OUTER: 'outer' };
+  const line = joinCommand(['sh', '-c', script]);
+  expect(execFileSync('sh', ['-c', line], { env, encoding: 'utf8' }).trim()).toBe(output);
+});
+
+test.each([
   [['echo', 'print(1)', "console.log('a');b()"], "print(1) console.log('a');b()"],
   [['echo', "'print(1)'", '&&', 'echo', '$((1+1))'], 'print(1)\n2'],
   [['f()', '{', 'echo', 'a;', '};', 'g()', '(f);', 'g'], 'a'],

@@ -1,6 +1,11 @@
 const CALL = /^[A-Za-z_][\w.:]*\(/;
 /** After such a word, a shell may accept a parenthesis. */
 const SHELL_SYNTAX = /[^\w ./:=,@%+-]|^(?:case|coproc|for|function|if|time|until|while)$/;
+const SHELL = /(?:^|\/)(?:ba|da|a|z)?sh$/;
+const QUOTED = /'[^']*'|"[^"]*"/g;
+const SETS = /\bfor (\w+) in |\bread (?:-r )?(\w[\w ]*)|(?:^|[;\n]|&&|\b(?:do|then|export) ) *(\w+)=/g;
+/** An escape, a text in single quotes, or a variable. */
+const READS = /\\.|'[^']*'|\$\{?(\w+)/g;
 
 /**
  * Joins the arguments of `kith run` into a command line, quoting them as Heroku's CLI does. A single argument is
@@ -12,9 +17,28 @@ export function joinCommand(words: readonly string[]): string {
   if (only !== undefined && words.length === 1) return only;
   const syntaxAt = words.findIndex((word, at) => SHELL_SYNTAX.test(word) && (at === 0 || !CALL.test(word)));
   const isCode = (word: string, at: number): boolean => CALL.test(word) && (syntaxAt < 0 || at < syntaxAt);
+  const isScript = (at: number): boolean =>
+    /^-[a-z]*c$/.test(words[at - 1] ?? '') && SHELL.test(words[at - 2] ?? '');
   return words
-    .map((word, at) => (/[ "]/.test(word) || isCode(word, at) ? `"${word.replaceAll('"', '\\"')}"` : word))
+    .map((word, at) => {
+      if (!/[ "]/.test(word) && !isCode(word, at)) return word;
+      return `"${(isScript(at) ? keepOwnVariables(word) : word).replaceAll('"', '\\"')}"`;
+    })
     .join(' ');
+}
+
+/**
+ * The dyno's shell expands a script for `sh -c` before that runs. A variable that the script sets itself would be
+ * empty then, and `for f in a b; do rm -r data/$f; done` would delete all data.
+ */
+function keepOwnVariables(script: string): string {
+  const setters = [...script.replace(QUOTED, "''").matchAll(SETS)];
+  const own = new Set(
+    setters.flatMap(([, loop, read, assigned]) => (loop ?? read ?? assigned ?? '').split(' ')),
+  );
+  return script.replace(READS, (text, name?: string) =>
+    name !== undefined && own.has(name) ? `\\${text}` : text,
+  );
 }
 
 /** Quotes any text as a single POSIX shell word. */
