@@ -1,8 +1,10 @@
 import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
+import { HELD_BACK, MAKE_REAL } from '../../src/ledger/safeguards/standing.ts';
 import { STANDARD_PORTS, type WebPorts } from '../../src/ledger/web-ports/web-port-types.ts';
 import { closedWebPorts } from '../lib/network/web-ports.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { nearest } from '../lib/line/suggest.ts';
 import { LOG_HOURS_MAX } from '../../src/ledger/log-retention/retention-types.ts';
 import { keyValue } from '../../src/lib/text/overridden.ts';
 import { DEFAULT_STACK } from '../../src/stacks.ts';
@@ -20,7 +22,7 @@ export default defineCommand({
     },
   },
   details:
-    'With web-ports=80,443, every host also serves apps on these ports. With log-retention=3d, hosts delete log lines after three days instead of seven. With rehearsal=off, a restored cluster becomes the real one.\n\nNAME is a safeguard: a safer rule that new clusters have, and upgraded ones lack. `kith upgrade:finish` explains and offers those that you lack, and `kith help docs/reference/upgrades.md#safeguards` lists all. Turning one on removes nothing: `kith doctor` lists what to check.',
+    'With web-ports=80,443, every host also serves apps on these ports, until you set it to off. With log-retention=3d, hosts delete log lines after three days instead of seven. With rehearsal=off, a restored cluster becomes the real one.\n\nNAME is a safeguard: a safer rule that new clusters have, and upgraded ones lack. `kith upgrade:finish` explains and offers those that you lack, and `kith help docs/reference/upgrades.md#safeguards` lists all. Turning one on removes nothing: `kith doctor` lists what to check.',
   examples: [
     'kith cluster:set reserve-names=on end-links=on',
     'kith cluster:set web-ports=80,443 local-names=on',
@@ -50,6 +52,7 @@ export default defineCommand({
       throw new CliError('This agent is too old for rehearsals', { hint: 'Upgrade Kith on that host' });
     if (hours !== undefined && cluster.log_retention_hours === undefined)
       throw new CliError('This agent is too old to set log-retention', { hint: 'Upgrade Kith on that host' });
+    if (rehearsal === true) screen.warn(`A rehearsal holds back ${HELD_BACK}. To end it, run ${MAKE_REAL}`);
     if (hours !== undefined && cluster.log_retention_hours === null)
       screen.warn('log-retention has no effect until you run `kith cluster:set week-of-logs=on`');
     if (ports != null) for (const problem of await closedWebPorts(api, ports)) screen.warn(problem);
@@ -87,7 +90,12 @@ function parseHours(text: string): number {
 }
 
 function parseSetting(text: string): readonly [string, boolean] {
-  const name = [...SAFEGUARDS, 'rehearsal'].find((each) => text === `${each}=on` || text === `${each}=off`);
-  if (name === undefined) throw new UsageError(`Invalid setting "${text}"`, HINT);
-  return [name, text.endsWith('=on')];
+  const names = [...SAFEGUARDS, 'rehearsal'];
+  const name = names.find((each) => text === `${each}=on` || text === `${each}=off`);
+  if (name !== undefined) return [name, text.endsWith('=on')];
+  const meant = nearest(text.replace(/=.*/s, ''), names);
+  throw new UsageError(
+    `Invalid setting "${text}"`,
+    meant === null ? HINT : `Use ${meant}=on or ${meant}=off`,
+  );
 }

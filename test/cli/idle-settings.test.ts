@@ -24,6 +24,8 @@ test.each<[string, Record<string, object>, string | null]>([
   ['builds:set watch=lib', { 'GET /kith/apps/blog/repository': {} }, null],
   ['cluster:set newest-stack=on', { 'GET /kith/stacks': { default: 'heroku-24' } }, 'still get heroku-24'],
   ['cluster:set newest-stack=on', { 'GET /kith/stacks': { default: 'debian-13' } }, null],
+  ['cluster:set rehearsal=on', { 'PATCH /kith/cluster': { rehearsal: true } }, 'A rehearsal holds back'],
+  ['cluster:set rehearsal=off', { 'PATCH /kith/cluster': { rehearsal: false } }, null],
   ['ps:type web=basic', { 'PATCH /apps/blog/formation': [{ warnings: ['Unsized'] }] }, 'Unsized'],
 ])('`kith %s` with %j succeeds, with the warning %s', async (line, answers, warning) => {
   await using stub = await StubApi.start();
@@ -38,6 +40,13 @@ test.each<[string, Record<string, object>, string | null]>([
   const { status, stderr } = await runKith(line.split(' '), { env });
   expect(status).toBe(0);
   expect(stderr.match(/Warning.*/g)).toEqual(warning === null ? null : [expect.stringContaining(warning)]);
+});
+
+test('`kith cluster:set` names the setting that is close to a mistyped one', async () => {
+  await using stub = await StubApi.start();
+  const env = { KITH_HOST: stub.host, KITH_TOKEN: 'secret' };
+  const { status, stderr } = await runKith(['cluster:set', 'rehersal=off'], { env });
+  expect([status, stderr]).toEqual([2, expect.stringContaining('rehearsal=off')]);
 });
 
 const invite = (cluster: string): string =>
