@@ -40,7 +40,10 @@ export function peersWithRoom(peers: readonly PeerStatus[], wanted: Wanted): rea
       able.push({ peer, freeMiB: freeMiB(facts) - unreservedIn(facts.dynos) });
     else obstacles.push(`"${facts?.name ?? name}" ${obstacle ?? ''}`);
   }
-  if (able.length === 0) throw noCapacity(wanted, obstacles);
+  if (able.length === 0) {
+    const hasFullDisk = peers.some(({ facts }) => facts?.disk?.trouble === 'full');
+    throw noCapacity(wanted, obstacles, hasFullDisk);
+  }
   const { bound, running } = wanted.near ?? ANYWHERE;
   return bestFirst(able, [bound, running, (host) => host.freeMiB]);
 }
@@ -78,11 +81,14 @@ function freeMiB({ capacity, dynos, oneOffs }: PeerFacts): number {
   return capacity.memoryMiB - promised;
 }
 
-function noCapacity({ size }: Wanted, obstacles: readonly string[]): PlatformError {
+function noCapacity({ size }: Wanted, obstacles: readonly string[], hasFullDisk: boolean): PlatformError {
   const { memoryMiB } = sizeOf(size);
+  const inDyno = hasFullDisk
+    ? '. To delete files on a full disk, use `kith ps:exec`, which needs no new dyno'
+    : '';
   return new PlatformError(
     'no_capacity',
     `No host can run a ${size} dyno (${memoryMiB} MiB): ${obstacles.join(', ')}`,
-    { hint: 'Use a smaller --size, free up capacity, or add a host' },
+    { hint: `Use a smaller --size, free up capacity, or add a host${inDyno}` },
   );
 }

@@ -108,7 +108,7 @@ export function describe(error: unknown, dir: string): PlatformError {
   }
   if (code === 'LEVEL_IO_ERROR') {
     return new PlatformError('disk_full', `Cannot write the store "${dir}": ${message}`, {
-      hint: 'Free some space on that disk, or check its health',
+      hint: 'Free some space on that disk, or check its health. While the agent is stopped, you can delete "build-cache" and "slugs" in its data directory',
       cause: error,
     });
   }

@@ -46,8 +46,8 @@ export async function restartedAsMember(
     const found = await poll(() => clusterOtherThan(left, api), {
       everyMs,
       withinMs: RESTART_MS_MAX,
-      lateMessage: 'The host was admitted, but its agent has not restarted as a member yet',
-      hint: "Check `kith peers` on that host, and the agent's log",
+      lateMessage: 'The agent has not restarted in its new cluster yet',
+      hint: "Check `kith peers` on that host, and the agent's log. To finish a restore, repeat its command once the agent runs",
     });
     if (!(found instanceof ApiError)) return found;
     const status = found.message.replace(JOINING.prefix, '');

@@ -119,7 +119,7 @@ export function mustFindPeer(peers: readonly PeerResource[], name: string): Peer
     throw notFound('peer', `Couldn't find the peer "${name}".`, 'List peers with `kith peers`');
   }
   throw new PlatformError('invalid_params', `"${name}" matches ${fitting.length} peers`, {
-    hint: `Specify one by id: ${fitting.map((peer) => peer.id).join(', ')}`,
+    hint: `Specify one by name or id: ${fitting.map((peer) => `${peer.name} (${peer.state}, ${peer.id})`).join(', ')}`,
   });
 }
 

@@ -79,7 +79,12 @@ test('adds an id suffix to duplicate member names, and finds members by that nam
   const peers = peerResources(shared, [], self);
   expect(peers.map(({ name }) => name)).toEqual(['attic-aaa1', 'attic-bbb2']);
   expect(mustFindPeer(peers, 'attic-bbb2').id).toBe(other);
-  expect(() => mustFindPeer(peers, 'attic')).toThrow('"attic" matches 2 peers');
+  expect(() => mustFindPeer(peers, 'attic')).toThrow(
+    expect.objectContaining({
+      message: '"attic" matches 2 peers',
+      hint: expect.stringMatching(/attic-aaa1 \(\w+, \w+aaa1\), attic-bbb2 \(\w+, \w+bbb2\)$/),
+    }),
+  );
   expect(clusterResource(shared, self, 'run-1').self.name).toBe('attic-aaa1');
   expect(peerRef(view, self).name).toBe('attic');
   expect(peerRef(view, 'nobody' as PeerId).name).toBe('nobody');

@@ -76,3 +76,10 @@ test('skips and reports peers whose disk is too full or read-only', () => {
     '"ash" has 600 MiB of free disk space, and 912 MiB are needed, "birch" has a disk that is read-only',
   );
 });
+
+test('says how to delete files on a full disk', () => {
+  const full = peer('ash', { disk: { freeMiB: 0, totalMiB: 8_000, trouble: 'full' } });
+  expect(() => peersWithRoom([full], { slug: SLUG, size: 'Basic', volumes: [] })).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining('kith ps:exec') }),
+  );
+});

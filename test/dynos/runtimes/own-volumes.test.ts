@@ -20,6 +20,12 @@ test('a non-root agent rejects a volume owned by another user, with a hint', asy
   expect((await stat(source)).uid).toBe(uid);
 });
 
+test('names the next step if the folder of a volume has vanished', async () => {
+  await using temp = await tempDir('kith-volumes-');
+  const volumes = [{ source: join(temp.path, 'gone'), path: '/app/data' }];
+  await expect(ownVolumes(volumes, 0, false)).rejects.toThrow('mount its disk or restore a backup');
+});
+
 test('a mount inside a read-only volume needs its folder', async () => {
   await using temp = await tempDir('kith-volumes-');
   const volumes = [

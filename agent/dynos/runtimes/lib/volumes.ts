@@ -1,6 +1,7 @@
+import type { Stats } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { run, UNTIL_STUCK } from '../../../../outside/run.ts';
-import { PlatformError } from '../../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../../src/errors.ts';
 import { isPlainPath, isReservedPath } from '../../../../src/lib/limits/mount-paths.ts';
 import type { VolumeMount } from '../../../../src/interfaces/runtime.ts';
 import { isEmptyFolder } from '../../../lib/files/disk.ts';
@@ -17,6 +18,16 @@ export function mustBeMountable(path: string, format: 'slug' | 'image' = 'slug')
   if (!isPlainPath(path)) throw unmountable(path, 'it is not a normalized absolute path');
   if (isReservedPath(path, format)) throw unmountable(path, 'it would hide the app or system files');
   return path.startsWith(`${HOME}/`) ? path.slice(HOME.length + 1) : null;
+}
+
+export async function mustBeHere({ source, path }: VolumeMount): Promise<Stats> {
+  const found = await stat(source).catch(() => null);
+  if (found?.isDirectory() === true) return found;
+  // A failed start keeps only the message, so that has the next step.
+  throw notFound(
+    'volume',
+    `Cannot mount a volume at "${path}": its directory is missing on this host, so mount its disk or restore a backup`,
+  );
 }
 
 export function unmountable(path: string, found: string): PlatformError {
@@ -38,7 +49,7 @@ export async function ownVolumes(
 ): Promise<void> {
   for (const volume of volumes) {
     const { source, path } = volume;
-    const owner = (await stat(source)).uid;
+    const owner = (await mustBeHere(volume)).uid;
     if (owner === uid || !(await mayTakeOver(volume))) continue;
     if (!isAllowed) throw notGivable(path, owner, uid);
     await run('chown', ['-hR', '--', `${uid}:${gid}`, source], UNTIL_STUCK);

@@ -1,9 +1,8 @@
-import type { Stats } from 'node:fs';
 import { lstat, mkdir, rm, stat, symlink } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
-import { notFound, PlatformError } from '../../../../src/errors.ts';
+import { PlatformError } from '../../../../src/errors.ts';
 import type { VolumeMount } from '../../../../src/interfaces/runtime.ts';
-import { mustBeMountable, unmountable } from '../lib/volumes.ts';
+import { mustBeHere, mustBeMountable, unmountable } from '../lib/volumes.ts';
 import type { Sandbox } from './sandbox.ts';
 import { isDynoUid } from './users.ts';
 
@@ -16,12 +15,6 @@ export async function volumeUid(volumes: readonly VolumeMount[]): Promise<number
   if (first === undefined) return null;
   const { uid } = await mustBeHere(first);
   return isDynoUid(uid) ? uid : null;
-}
-
-async function mustBeHere({ source, path }: VolumeMount): Promise<Stats> {
-  const found = await stat(source).catch(() => null);
-  if (found?.isDirectory() === true) return found;
-  throw notFound('volume', `Cannot mount a volume at "${path}": its directory is missing on this host`);
 }
 
 /** Creates mount points for volumes in the dyno's copy of the slug, or symlinks if there is no bubblewrap. */

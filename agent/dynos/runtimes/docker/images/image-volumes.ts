@@ -10,7 +10,7 @@ import { mayChangeOwners } from '../../../../lib/processes/capabilities.ts';
 import { unpackFolder } from '../../../../lib/archives/folder-tar.ts';
 import { isEmptyFolder } from '../../../../lib/files/disk.ts';
 import { Turns } from '../../freezing/turns.ts';
-import { mayTakeOver } from '../../lib/volumes.ts';
+import { mayTakeOver, mustBeHere } from '../../lib/volumes.ts';
 import type { ImageFiles } from './image-files.ts';
 import { sendArchive } from '../../../../lib/docker/send-archive.ts';
 import { isPresent } from '../../../../lib/files/is-present.ts';
@@ -39,6 +39,7 @@ async function prepare(volume: VolumeMount, image: ImageFiles, user: Owner): Pro
       },
     );
   }
+  await mustBeHere(volume);
   // A seed is complete before its first file enters the volume, so the next start can finish an interrupted move.
   const seed = `${source}.seed`;
   if (!isPresent(seed) && (await isEmptyFolder(source))) await copySeed(image, volume, seed);
