@@ -143,11 +143,14 @@ test.each([
   ['echo a b | while read -r x y; do echo $y $x; done', 'b a'],
   ['for f in a; do echo \\$f; done', 'a'],
   ['OUTER=$OUTER:more && echo $OUTER', 'outer:more'],
+  ['OUTER=$(echo $OUTER | tr o O); echo $OUTER', 'Outer'],
+  ['OUTER=${OUTER/out/inn}; echo $OUTER', 'inner'],
+  ['for f in $(echo a.txt); do echo ${f%.txt}; done', 'a'],
   ["echo 'a=1;OUTER=$OUTER'", 'a=1;OUTER=outer'],
 ])('a script for `sh -c` sees its own variables: %s', (script, output) => {
   const env = { PATH: process.env['PATH'], OUTER: 'outer' };
   const line = joinCommand(['sh', '-c', script]);
-  expect(execFileSync('sh', ['-c', line], { env, encoding: 'utf8' }).trim()).toBe(output);
+  expect(execFileSync('bash', ['--norc', '-c', line], { env, encoding: 'utf8' }).trim()).toBe(output);
 });
 
 test.each([

@@ -2,10 +2,11 @@ const CALL = /^[A-Za-z_][\w.:]*\(/;
 /** After such a word, a shell may accept a parenthesis. */
 const SHELL_SYNTAX = /[^\w ./:=,@%+-]|^(?:case|coproc|for|function|if|time|until|while)$/;
 const SHELL = /(?:^|\/)(?:ba|da|a|z)?sh$/;
-const QUOTED = /'[^']*'|"[^"]*"/g;
-const SETS = /\bfor (\w+) in |\bread (?:-r )?(\w[\w ]*)|(?:^|[;\n]|&&|\b(?:do|then|export) ) *(\w+)=/g;
-/** An escape, a text in single quotes, or a variable. */
-const READS = /\\.|'[^']*'|\$\{?(\w+)/g;
+/** An escape, a text in single quotes, or a command that the dyno's shell runs to insert its output. */
+const OPAQUE = /\\.|'[^']*'|`[^`]*`|\$\((?:[^()]|\([^()]*\))*\)/g;
+/** The names that a statement sets, and the rest of that statement. */
+const SETS =
+  /(?:\bfor (\w+) in |\bread (?:-r )?(\w[\w ]*)|(?:^|[;\n]|&&|\b(?:do|then|export) ) *(\w+)=)(?=([^;&\n]*))/g;
 
 /**
  * Joins the arguments of `kith run` into a command line, quoting them as Heroku's CLI does. A single argument is
@@ -32,12 +33,19 @@ export function joinCommand(words: readonly string[]): string {
  * empty then, and `for f in a b; do rm -r data/$f; done` would delete all data.
  */
 function keepOwnVariables(script: string): string {
-  const setters = [...script.replace(QUOTED, "''").matchAll(SETS)];
-  const own = new Set(
-    setters.flatMap(([, loop, read, assigned]) => (loop ?? read ?? assigned ?? '').split(' ')),
-  );
-  return script.replace(READS, (text, name?: string) =>
-    name !== undefined && own.has(name) ? `\\${text}` : text,
+  const blank = (text: string): string => '.'.repeat(text.length);
+  const visible = script.replace(OPAQUE, blank);
+  const setters = [...visible.replace(/"[^"]*"/g, blank).matchAll(SETS)].map((match) => {
+    const [start, loop, read, assigned, rest = ''] = match;
+    return {
+      names: (loop ?? read ?? assigned ?? '').split(' '),
+      end: match.index + start.length + rest.length,
+    };
+  });
+  return script.replace(/\$\{?(\w+)/g, (text, name: string, at: number) =>
+    visible[at] === '$' && setters.some(({ names, end }) => end <= at && names.includes(name))
+      ? `\\${text}`
+      : text,
   );
 }
 
