@@ -84,7 +84,7 @@ function freeMiB({ capacity, dynos, oneOffs }: PeerFacts): number {
 function noCapacity({ size }: Wanted, obstacles: readonly string[], hasFullDisk: boolean): PlatformError {
   const { memoryMiB } = sizeOf(size);
   const inDyno = hasFullDisk
-    ? '. To delete files on a full disk, use `kith ps:exec`, which needs no new dyno'
+    ? '. To delete files on a full disk, use `kith ps:exec -a APP`, which needs no new dyno'
     : '';
   return new PlatformError(
     'no_capacity',

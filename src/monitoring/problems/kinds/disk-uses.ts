@@ -22,7 +22,7 @@ export function spaceAdvice(
 ): Pick<Description, 'detail' | 'hint' | 'remedy' | 'clue'> {
   const steps: Readonly<Record<string, string>> = {
     volume:
-      'Delete data that the app no longer needs, as with `kith ps:exec`, or move the volume: see `kith help volumes:move`',
+      'Delete data that the app no longer needs, as with `kith ps:exec -a APP`, or move the volume: see `kith help volumes:move`',
     copy: 'Keep that copy on another host: see `kith help volumes:replicate`',
     backups: 'Run `kith backups`, and delete what you no longer need with `kith backups:destroy ID`',
     kept: 'Kept data may hold writes that exist nowhere else. Find it with `kith backups`, and check it before you delete it',
