@@ -113,6 +113,13 @@ test('enters the only process type of an app without web', { timeout: TEST_MS },
   expect((await cedar.tryKith(['ps:exec', '-a', APP, 'printenv', 'DYNO'])).stdout).toBe('worker.1\n');
 });
 
+test('a script sees its own variables and those of the dyno', { timeout: TEST_MS }, async () => {
+  const script = 'for f in a b; do echo $DYNO/$f; done';
+  expect((await cedar.tryKith([...INSIDE, '--', 'sh', '-c', script])).stdout).toBe(
+    'worker.1/a\nworker.1/b\n',
+  );
+});
+
 test('reports a dyno that does not exist', { timeout: TEST_MS }, async () => {
   for (const words of [
     ['ps:exec', '-d', 'web.1', 'ls'],
