@@ -48,7 +48,7 @@ export async function refillStore(
     return log.error({ damage }, 'starting with an incomplete ledger');
   if (cluster === null || members.length === 0)
     throw new PlatformError('internal', `${damage}. No other host is known to have them`, {
-      hint: `Start an agent with a new data directory. If the cluster has other hosts, join them, and run \`kith peers:replace NAME\` with the old name of this one. Otherwise run \`kith cluster:restore SOURCE\`. Without a backup, ${goOn}`,
+      hint: `Start an agent with a new data directory. If the cluster has other hosts, join them, and run \`kith peers:replace NAME\` for the dead host that \`kith peers\` lists. Otherwise run \`kith cluster:restore SOURCE\`. Without a backup, ${goOn}`,
     });
 
   const hosts = members.map(({ peer, addrs }) => view.members.get(peer)?.name ?? addrs[0] ?? peer);
