@@ -1,5 +1,5 @@
 /** The version of the data that this agent writes: see `docs/internals/formats.md`. */
-export const FORMAT = 23;
+export const FORMAT = 24;
 /** The first version that dumps and restores the data of destroyed add-ons. */
 export const FORMAT_WITH_DUMPS = 2;
 /** The first version that deploys apps from connected repositories. */
@@ -143,3 +143,5 @@ export const FORMAT_WITH_SLUG_PORTS = 23;
 export const FORMAT_WITH_DYNO_TRASH = 23;
 /** The first version that applies the routing rule `deny`. */
 export const FORMAT_WITH_DENY = 23;
+/** The first version whose restores give back exactly what was saved. */
+export const FORMAT_WITH_EXACT_RESTORES = 24;
