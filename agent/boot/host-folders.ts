@@ -38,12 +38,13 @@ export async function openFolders(
   parts: AsyncDisposableStack,
   context: AgentContext,
   stackImage: string,
+  hasDocker: () => boolean,
 ): Promise<FolderServices> {
   const { dir, loop, mesh, view } = context;
   let writer: Pick<LocalPeer, 'command'> | undefined;
   const watch = parts.use(
     new FolderWatch({
-      looker: parts.use(new Looker(() => startLookHelper(stackImage))),
+      looker: parts.use(new Looker(() => startLookHelper(stackImage, hasDocker()))),
       chores: context.chores,
       dataDir: await realpath(dir.path),
       report: (states) => queueMicrotask(() => loop.dispatch({ tag: 'folders', states })),

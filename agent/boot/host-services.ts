@@ -59,7 +59,13 @@ export async function openHostServices(
     await openBlobs({ ...context, dir: dir.blobs, surroundings, log: log.child({ component: 'blobs' }) }),
   );
   const stacks = await openHostStacks(parts, context, blobs);
-  const hostFolders = await openFolders(parts, context, stacks.image);
+  // Nothing looks at a folder before the runtime is open.
+  const hostFolders = await openFolders(
+    parts,
+    context,
+    stacks.image,
+    (): boolean => runtime.kind === 'docker',
+  );
   const whyWaiting = await prepareStack(context, stacks);
   const runtimeLog = log.child({ component: 'runtime' });
   const networkHelper = parts.use(new NetworkHelper(dir.path));

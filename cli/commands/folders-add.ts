@@ -33,6 +33,8 @@ export default defineCommand({
     if (screen.isJson) return screen.json(added);
     printFolders(screen, [added]);
     if (added.apps.length === 0)
-      screen.note(`Mount it with \`kith ps:set TYPE folder=${added.name}:/PATH -a APP\``);
+      screen.note(
+        `On a host with Docker, mount it with \`kith ps:set TYPE folder=${added.name}:/PATH -a APP\``,
+      );
   },
 });

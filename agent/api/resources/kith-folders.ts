@@ -8,7 +8,7 @@ import { emptyWarnings, mustAllHave, onlyHosts, type HostCheck } from '../../../
 import { mustFindFolder } from '../../../src/dynos/folders/mount-rules.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { FolderCheck } from '../../../src/interfaces/host-folders.ts';
-import { FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
+import { FORMAT_WITH_EXACT_RESTORES, FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
@@ -21,7 +21,7 @@ const SETTLE_MS = 10_000;
 export const folderRoutes = [
   route(folderEndpoints.list, list),
   route(folderEndpoints.check, async (request, { path }) => {
-    const checks = await checkOn(request, ableHosts(request), path);
+    const checks = await checkOn(request, ableHosts(request, 'dynos'), path);
     return ok(checks.map(({ peer, state, share, empty }) => ({ peer, state, share, empty })));
   }),
   route(folderEndpoints.add, add),
@@ -44,17 +44,13 @@ async function add(
   request: ApiRequest,
   { name, path, peers = [] }: BodyOf<typeof folderEndpoints.add>,
 ): Promise<Reply<FolderResource>> {
-  const able = ableHosts(request);
+  const able = ableHosts(request, 'backups');
   const unable = peers.find((peer) => !able.includes(peerNamed(request, peer)));
   if (unable !== undefined || able.length === 0) {
     const found = unable === undefined ? 'there is none' : `"${unable}" is not one`;
-    throw new PlatformError(
-      'conflict',
-      `A folder needs a running host with Docker and a current Kith, and ${found}`,
-      {
-        hint: 'See `kith peers`',
-      },
-    );
+    throw new PlatformError('conflict', `A folder needs a running host with a current Kith, and ${found}`, {
+      hint: 'See `kith peers`',
+    });
   }
   const named = peers.map((peer) => peerNamed(request, peer));
   const checks =
@@ -131,13 +127,15 @@ function checkOn(request: ApiRequest, hosts: readonly PeerId[], path: string): P
   return Promise.all(hosts.map(check));
 }
 
-function ableHosts({ api }: ApiRequest): readonly PeerId[] {
+function ableHosts({ api }: ApiRequest, use: 'dynos' | 'backups'): readonly PeerId[] {
   return api.localPeer
     .peers()
-    .filter(
-      ({ verdict, facts }) =>
-        verdict === 'alive' && facts?.runtime === 'docker' && (facts.format ?? 1) >= FORMAT_WITH_PRIVILEGES,
-    )
+    .filter(({ verdict, facts }) => {
+      if (verdict !== 'alive' || !facts) return false;
+      const { runtime, format = 1 } = facts;
+      if (runtime === 'docker') return format >= FORMAT_WITH_PRIVILEGES;
+      return use === 'backups' && format >= FORMAT_WITH_EXACT_RESTORES;
+    })
     .map(({ peer }) => peer);
 }
 

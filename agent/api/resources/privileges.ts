@@ -24,7 +24,7 @@ export function mustBeGrantable(request: ApiRequest, added: readonly Privilege[]
   request.mustHaveUpgraded(FORMAT_WITH_PRIVILEGES, 'privileges');
   if (added.some(({ kind }) => kind === 'host_ports'))
     request.mustHaveUpgraded(FORMAT_WITH_EXTRA_HOSTS, 'host_ports');
-  mustBeUsableFolders(request.view(), added);
+  mustBeUsableFolders(request.view(), request.peers(), added);
 }
 
 /** Anyone who deploys may give up privileges. A repeated list is not written, so it cannot undo a concurrent revocation. */

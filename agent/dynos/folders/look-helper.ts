@@ -13,10 +13,11 @@ import { helperName } from '../../lib/docker/helper-name.ts';
 /**
  * Starts the script where it sees what Docker sees. The installed service is not root and cannot see /home, so it uses a
  * container. That follows the host's mounts only if they propagate, as they do under systemd.
+ * Without Docker, only backups use the folder, and they see what the agent sees.
  */
-export async function startLookHelper(stackImage: string): Promise<LineHelper> {
+export async function startLookHelper(stackImage: string, hasDocker: boolean): Promise<LineHelper> {
   const root = mountOf(parseMounts(await readFile('/proc/self/mountinfo', 'utf8')), '/');
-  const needsContainer = process.getuid?.() !== 0 && root?.isPropagated === true;
+  const needsContainer = hasDocker && process.getuid?.() !== 0 && root?.isPropagated === true;
   return await (needsContainer ? lookInContainer(stackImage) : lookInProcess());
 }
 

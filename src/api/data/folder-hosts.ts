@@ -1,7 +1,7 @@
 import { hostsLike, type FolderCheckResource } from './folder.ts';
 import { PlatformError } from '../../errors.ts';
 import type { FolderPlace } from '../../ledger/folders/folder-types.ts';
-import { stateText } from '../../lib/reports/folder-state-text.ts';
+import { revealHint, stateText, type FolderState } from '../../lib/reports/folder-state-text.ts';
 
 export type HostCheck = FolderCheckResource & { readonly place: FolderPlace | null };
 
@@ -50,9 +50,12 @@ function mayBeMountPoint({ empty, place }: HostCheck): boolean {
 }
 
 function notThere(checks: readonly HostCheck[], path: string): PlatformError {
+  const has = (state: FolderState): boolean => checks.some((check) => check.state === state);
   return new PlatformError('invalid_params', `Cannot add the folder: ${describeChecks(checks, path)}`, {
-    hint: checks.some(({ state }) => state === 'reserved')
+    hint: has('reserved')
       ? 'Use a folder in a place such as /mnt, /srv or /home'
-      : 'Mount or create it on the host first. Kith expects the mounts that /etc/fstab lists',
+      : has('hidden')
+        ? revealHint(path)
+        : 'Mount or create it on the host first. Kith expects the mounts that /etc/fstab lists',
   });
 }

@@ -39,6 +39,8 @@ export function judgeSighting(lines: readonly string[], { path, dataDir, expecte
   const mounts = parseMounts(all('mount').join('\n'));
   const mount = mountOf(mounts, realPath);
   if (mount === undefined) return { state: 'silent' };
+  // What systemd mounts for ProtectHome=yes and InaccessiblePaths=.
+  if (mount.root.includes('/systemd/inaccessible/')) return { state: 'hidden' };
   const needed = neededPoints(all('fstab'), realPath).map((wanted) =>
     mounts.findLast(({ point, fileSystem }) => point === wanted && fileSystem !== 'autofs'),
   );

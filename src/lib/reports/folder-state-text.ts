@@ -9,6 +9,7 @@ const TEXTS = {
   unmounted: 'is not mounted',
   silent: 'does not respond',
   unreadable: 'cannot be read',
+  hidden: "is hidden by the service's sandbox",
   redirected: 'now links to another place',
   file: 'is not a folder',
   reserved: 'belongs to the system or to Kith',
@@ -20,4 +21,12 @@ export type FolderState = keyof typeof TEXTS;
 /** Continues "The folder". Newer peers may report other states. */
 export function stateText(state: string): string {
   return Object.hasOwn(TEXTS, state) ? TEXTS[state as FolderState] : `is ${state}`;
+}
+
+export function revealHint(path: string): string {
+  return sandboxHint(`ProtectHome=tmpfs and BindPaths=${path}`);
+}
+
+export function sandboxHint(settings: string): string {
+  return `Run \`sudo systemctl edit kith\` on that host, add ${settings} under [Service], and restart the service`;
 }

@@ -160,7 +160,7 @@ test('the homelab guide ends with a backup, and a program that would fail over',
   await firstBackup();
   expect(readdirSync(nas).join()).toContain('kith-cluster-');
   await until('/kith/apps/memos/volumes', [{ live_copy: { fails_over: true } }]);
-  // The last step needs Docker. test/docker/folder-backups.test.ts covers its folder.
+  // The last step needs Docker. test/cluster/folder-backups.test.ts covers its folder.
   expect(await guide.through('kith doctor')).toMatch(/Volume data of memos: live copy on (ash|birch)/);
 });
 

@@ -8,8 +8,20 @@ const privileges = (readonly: boolean) =>
 
 test('a folder of the system is granted only for reading', () => {
   const view = { folders: new Map([['share', new Map([['attic', place]])]]) } as never;
-  mustBeUsableFolders(view, privileges(true));
-  expect(() => mustBeUsableFolders(view, privileges(false))).toThrow('belongs to the system');
+  mustBeUsableFolders(view, [], privileges(true));
+  expect(() => mustBeUsableFolders(view, [], privileges(false))).toThrow('belongs to the system');
+});
+
+test('a folder is granted only if one of its hosts has Docker', () => {
+  const view = { folders: new Map([['share', new Map([['attic', place]])]]) } as never;
+  const grant = (runtime: string) =>
+    mustBeUsableFolders(
+      view,
+      [{ peer: 'attic', facts: { name: 'attic', runtime } }] as never,
+      privileges(true),
+    );
+  grant('docker');
+  expect(() => grant('process')).toThrow('needs Docker');
 });
 
 test('a folder that leads into the system at the start of a dyno is mounted only for reading', async () => {

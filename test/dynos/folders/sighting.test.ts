@@ -38,6 +38,11 @@ test.each(['/', '/etc', '/run/user', '/srv', '/srv/kith/keys'])('refuses a link 
   expect(see([`real ${real}`]).state).toBe('reserved');
 });
 
+test("tells a folder that the service's sandbox hides from a missing one", () => {
+  const hiding = 'mount 40 20 0:25 /systemd/inaccessible/dir /mnt ro - tmpfs tmpfs rw';
+  expect(see([hiding]).state).toBe('hidden');
+});
+
 test('recognizes a container that got the bare mount point, or the target of a link', () => {
   const table = (root: string) => parseMounts(`90 80 8:2 ${root} /media rw - ext4 /dev/sda2 rw`);
   const point = table(String.raw`/mnt/my\040nas/films`);

@@ -1,7 +1,7 @@
 import { getSystemErrorMap } from 'node:util';
 import type { Found } from '../../../../src/dynos/folders/sighting.ts';
 import { explain, PlatformError } from '../../../../src/errors.ts';
-import { stateText } from '../../../../src/lib/reports/folder-state-text.ts';
+import { revealHint, sandboxHint, stateText } from '../../../../src/lib/reports/folder-state-text.ts';
 import { deviceOf } from '../../../lib/files/device-of.ts';
 import { hasCode } from '../../../lib/files/system-calls.ts';
 import type { FileCalls } from '../folder-helper/file-calls.ts';
@@ -26,7 +26,7 @@ export async function reachFolder(parts: BackupParts, name: string): Promise<Rea
   const hidden = new PlatformError(
     'conflict',
     `The service's sandbox hides the folder "${name}" from the agent on "${parts.name}"`,
-    { hint: sandboxHint(`ProtectHome=tmpfs and BindPaths=${root}`) },
+    { hint: revealHint(root) },
   );
   if (deviceOf(root) !== found.device) throw hidden;
   const calls = helperCalls(root);
@@ -94,8 +94,4 @@ async function mustBeReady({ hostFolders, name: host }: BackupParts, name: strin
   throw new PlatformError('unavailable', `The folder "${name}" ${stateText(seen.state)} on "${host}"`, {
     hint: 'See `kith folders`',
   });
-}
-
-function sandboxHint(settings: string): string {
-  return `Run \`sudo systemctl edit kith\` on that host, add ${settings} under [Service], and restart the service`;
 }

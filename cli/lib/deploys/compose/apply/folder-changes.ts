@@ -42,7 +42,8 @@ export async function withHostFolders(
 ): Promise<readonly (Placed & { readonly folderChanges?: readonly Change[] })[]> {
   if (services.every((each) => wantedBy(each).length === 0)) return services;
   const folders = await context.api.get('/kith/folders');
-  const survey: Survey = { context, known: folders.map(knownOf), checks: new Map(), problems: new Set() };
+  const known = folders.map((folder) => knownOf(folder, peers));
+  const survey: Survey = { context, known, checks: new Map(), problems: new Set() };
   const asked = peers.find(({ id }) => id === options.peer)?.name ?? options.peer;
   const done = [];
   for (const each of services) {
@@ -150,7 +151,9 @@ function wantedBy({ service }: Pick<Placed, 'service'>): readonly string[] {
   return privilegesOf(service, 'folder').map(({ name }) => name);
 }
 
-function knownOf({ name, hosts, apps }: FolderResource): Known {
+/** A host without Docker has a folder only for its backups. */
+function knownOf({ name, hosts: all, apps }: FolderResource, peers: readonly PeerResource[]): Known {
+  const hosts = all.filter(({ peer }) => peers.find(({ id }) => id === peer.id)?.runtime !== 'process');
   return {
     name,
     paths: hosts.map(({ path }) => path),

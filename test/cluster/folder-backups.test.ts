@@ -1,16 +1,15 @@
-// @module-tag docker
+// @module-tag restic
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
-import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
+import { expect, test } from 'vitest';
 import type { BackupResource } from '../../src/api/data/backup.ts';
 import type { FolderResource, FolderRestoreResource } from '../../src/api/data/folder.ts';
-import { useCluster } from '../cluster/cluster.ts';
+import { useCluster } from './cluster.ts';
 import { writeFiles } from '../deploys/compose/folder.ts';
 
-const cluster = useCluster(2, { KITH_RUNTIME: 'docker' });
+const cluster = useCluster(2);
 const [ash, birch] = [cluster.peer('ash'), cluster.peer('birch')];
 const disk = join(cluster.dir, 'disk');
 const photos = join(disk, 'my [photos]');
@@ -43,11 +42,6 @@ async function backUp() {
   await ash.tryKith(['backups:run', schedule]);
   return (await backups())[0] as BackupResource;
 }
-
-afterAll(async () => {
-  cluster.killAll();
-  for (const { dir } of cluster.peers) await removeFromEngine(dir);
-});
 
 test('a chosen folder joins the backups of the cluster, and is not changed by them', async () => {
   writeFiles(photos, { '2026/may/cat.jpg': 'cat', '2026/may/a*[b].jpg': 'odd', '2025/dog.jpg': 'dog' });
