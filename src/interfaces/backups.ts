@@ -76,6 +76,8 @@ export interface Backups {
   withRegion<Target extends BackupTarget>(target: Target): Promise<Target>;
   /** Checks that the target accepts files, and marks a directory as the right one. */
   prepare(target: BackupTarget): Promise<{ readonly isVersioned: boolean }>;
+  /** Rejects a prepared target in which the restore of a cluster could not find its backups. */
+  mustBeListable(target: BackupTarget): Promise<void>;
   /** Why a schedule cannot start to use restic, as a sentence. */
   whyNoRestic(schedule: BackupSchedule): Promise<string | null>;
   /** Whether this host has restored its cluster without leave to skip what it cannot read. */

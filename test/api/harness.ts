@@ -269,6 +269,7 @@ export const NO_BACKUPS: Backups = {
   withRegion: (target) => Promise.resolve(target),
   prepare: noBackups,
   whyNoRestic: noBackups,
+  mustBeListable: noBackups,
   hasRestoredFully: noBackups,
   undelete: noBackups,
   release: noBackups,

@@ -87,6 +87,7 @@ async function set(request: ApiRequest, asked: Asked): Promise<Reply<BackupSched
     asked.passphrase == null ? null : localPeer.seal('cluster', BACKUP_SECRETS.passphrase, asked.passphrase);
   const target = await backups.withRegion(given);
   const { isVersioned } = await backups.prepare(target);
+  if (subject.type === 'cluster') await backups.mustBeListable(target);
   const id = scheduleId(subject, target);
   const plain = {
     id,

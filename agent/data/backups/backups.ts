@@ -62,6 +62,7 @@ import type { Proof } from '../../../src/ledger/backups/proof-types.ts';
 import { inspectArchive } from './test-restores/find-damage.ts';
 import { Proofs } from './test-restores/proofs.ts';
 import type { AgentFolderBackups } from './host-folders/folder-backups.ts';
+import { listTarget } from './cluster/search-target.ts';
 
 /** Time for another peer's op to arrive. */
 const ARRIVAL_MS = 10_000;
@@ -114,6 +115,18 @@ export class AgentBackups implements Backups {
       anyReply,
     );
     return { isVersioned: false };
+  }
+
+  async mustBeListable(target: BackupTarget): Promise<void> {
+    // `prepare` has listed a directory, and a backup site always lists its files.
+    if (target.type !== 's3') return;
+    await listTarget(this.#parts, target).catch((cause: unknown) => {
+      if (!(cause instanceof PlatformError) || cause.code === 'unavailable') throw cause;
+      throw new PlatformError(cause.code, `A new host could not find these backups. ${cause.message}`, {
+        hint: cause.hint,
+        cause,
+      });
+    });
   }
 
   async hasRestoredFully(): Promise<boolean> {

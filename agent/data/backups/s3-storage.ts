@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { unescape } from 'node:querystring';
 import { text } from 'node:stream/consumers';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import { spending } from '../../lib/processes/spent-buffers.ts';
@@ -170,27 +171,31 @@ export class S3Storage implements BackupStorage {
     } while (token !== undefined);
   }
 
-  /** The bucket's name is in the URL's path or in its host. The right reading lists a file that is known to exist. */
+  /** The right reading of the URL lists a file that is known to exist. */
   async #findRoot(repository: string | null): Promise<Root> {
-    const { origin, pathname } = new URL(this.#bucket.url);
-    const steps = pathname.split('/').slice(1).filter(Boolean);
-    let refusal = '';
-    for (const depth of [1, 0]) {
-      const prefix = decodeURIComponent([...steps.slice(depth), ''].join('/'));
-      const root = { url: [origin, ...steps.slice(0, depth)].join('/'), prefix };
-      // The marker may have been deleted, and a new repository has no config yet.
-      for (const known of repository === null ? [MARKER_NAME] : [MARKER_NAME, `${repository}/config`]) {
+    const refusals: PlatformError[] = [];
+    // The marker may have been deleted, and a new repository has no config yet.
+    for (const known of [MARKER_NAME, repository === null ? 'kith-' : `${repository}/config`]) {
+      for (const root of possibleRoots(this.#bucket.url)) {
         try {
-          if ((await this.#page(root, known)).includes(`${known}</Key>`)) return root;
+          if (xmlField(await this.#page(root, known), 'Key')?.includes(known) === true) return root;
         } catch (error) {
-          if (!(error instanceof PlatformError) || error.code === 'unavailable') throw error;
-          refusal ||= `: ${explain(error)}`;
+          if (!(error instanceof PlatformError)) throw error;
+          // A proxy may fail only outside the endpoint's path. If the server is down, this fails too.
+          if (error.code === 'unavailable') await this.size(MARKER_NAME);
+          refusals.push(error);
         }
       }
     }
-    throw new PlatformError('invalid_params', `Cannot list the files in "${this.#bucket.url}"${refusal}`, {
-      hint: `Check the URL and the key. The key needs the right s3:ListBucket, and the file ${MARKER_NAME} must exist`,
-    });
+    const refusal =
+      refusals.find(({ code }) => code === 'unavailable') ??
+      refusals.find(({ code }) => code !== 'not_found') ??
+      refusals[0];
+    throw new PlatformError(
+      refusal?.code === 'unavailable' ? 'unavailable' : 'invalid_params',
+      `Cannot list the files in "${this.#bucket.url}"${refusal === undefined ? '' : `: ${refusal.message}`}`,
+      { hint: 'Check the URL and the key. The key needs the right s3:ListBucket' },
+    );
   }
 
   /** @see https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListObjectsV2.html */
@@ -204,6 +209,24 @@ export class S3Storage implements BackupStorage {
     const query = `?list-type=2&prefix=${encodeURIComponent(prefix + start)}${from}${isShallow ? '&delimiter=%2F' : ''}`;
     return text(await s3Request({ ...this.#bucket, url }, 'GET', query));
   }
+}
+
+/**
+ * The bucket's name is in the URL's host, or in any step of its path: Supabase's endpoint is `/storage/v1/s3`.
+ * Servers also differ in whether a plus in a path is a space, and in whether they keep a double slash.
+ */
+function possibleRoots(url: string): readonly Root[] {
+  const { origin, pathname } = new URL(url);
+  const steps = pathname === '/' ? [] : pathname.split('/').slice(1);
+  const depths = new Set([Math.min(1, steps.length), 0, ...steps.map((_, at) => at + 1)]);
+  return [...depths].flatMap((depth) => {
+    const rest = [...steps.slice(depth), ''].join('/');
+    const prefixes = new Set([rest, rest.replaceAll('+', ' '), rest.replaceAll(/(?<=^|\/)\//g, '')]);
+    return [...prefixes].map((prefix) => ({
+      url: [origin, ...steps.slice(0, depth)].join('/'),
+      prefix: unescape(prefix),
+    }));
+  });
 }
 
 function nullIfNotFound(error: unknown): null {

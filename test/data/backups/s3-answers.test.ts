@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parseRefusal } from '../../../agent/data/backups/s3-refusal.ts';
 import { type Bucket, findRegion } from '../../../agent/data/backups/s3-request.ts';
 import { S3Storage } from '../../../agent/data/backups/s3-storage.ts';
+import { startBucket } from '../../helpers/bucket.ts';
 
 type Answer = readonly [status: number, headers?: OutgoingHttpHeaders, xml?: string];
 
@@ -67,4 +68,26 @@ test("a server's message becomes one short line of plain text", () => {
   const { message } = parseRefusal(refusal('A', '&apos;a&#39;\n&amp;lt; &#x1b;[2J\u202eb.'));
   expect(message).toBe("'a' &lt; [2Jb");
   expect(parseRefusal(refusal('A', 'x'.repeat(5_000))).message).toHaveLength(300);
+});
+
+test.each([
+  ['/bucket', ''],
+  ['', '/home/kith'],
+  ['/storage/v1/s3/bucket', ''],
+  ['/storage/v1/s3/bucket', '/home/kith'],
+  ['/s3/bucket', '/M%C3%BCller%20&%20Co/a+b'],
+  ['/bucket', '//home'],
+])('lists the bucket at "%s" with the prefix "%s", even without the marker', async (root, prefix) => {
+  using server = await startBucket(root);
+  const bucket = { ...(await bucketThat({})), url: server.url + prefix };
+  const id = 'a'.repeat(64);
+  await new S3Storage(bucket).prepare();
+  expect(await new S3Storage(bucket).names()).toEqual(new Map());
+  for (const name of ['kith-a.age', 'kith-b.restic/config', `kith-b.restic/keys/${id}`])
+    await new S3Storage(bucket).write(name, [Buffer.from('x')], 1);
+  await new S3Storage(bucket).remove('.kith-backups');
+  expect([...(await new S3Storage(bucket).names()).keys()]).toEqual(['kith-a.age', 'kith-b.restic']);
+  expect(await new S3Storage(bucket).list('kith-b.restic', 'keys')).toEqual([{ name: id, size: 1 }]);
+  server.rights.mayList = false;
+  await expect(new S3Storage(bucket).names()).rejects.toThrow('403 AccessDenied');
 });
