@@ -18,7 +18,7 @@ import { fixture, unpackAgent } from './old-agents.ts';
 
 /** See `docs/internals/formats.md`. */
 export const VERSIONS = [
-  1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22,
+  1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23,
 ] as const;
 /** The address that URLs in the fixtures point to. See `test/fixtures/make-data.ts`. */
 const OUTSIDE = { host: '127.83.41.7', port: 16_514 } as const;
