@@ -14,6 +14,9 @@ import { forShortRuns } from './short-runs.ts';
 /** All archived agents came with this Node. With a later one, they cannot admit a host: see `TwoWayStream`. */
 const THEIR_NODE = `node-linux-${process.arch}@24.21.0`;
 
+/** The environment that opens the archived backups. */
+export const OLD_PASSPHRASE = { KITH_BACKUP_PASSPHRASE: 'twelve green apples' } as const;
+
 /** Unpacks an old agent, which runs with its own Node and the current libraries. */
 export async function unpackAgent(version: number, to: string): Promise<string> {
   mkdirSync(to);
