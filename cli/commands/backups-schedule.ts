@@ -1,7 +1,7 @@
 import { localZone } from '../../src/dynos/schedule/local-zone.ts';
 import type { BackupScheduleResource } from '../../src/api/data/backup.ts';
 import type { BodyAt } from '../../src/api/client.ts';
-import { type Fields, parseTarget, PASSPHRASE_HELP, readNewPassphrase } from '../lib/data/backups.ts';
+import { type Fields, parseTarget, PASSPHRASE_HELP, readChangedPassphrase } from '../lib/data/backups.ts';
 import { findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
@@ -28,7 +28,7 @@ export default defineCommand({
     engine: { value: 'ENGINE', summary: 'restic or archive, for a volume or the cluster' },
     without: { kind: 'list', value: 'APP/VOLUME', summary: 'leave a volume out of a cluster backup' },
   },
-  details: `The first backup starts immediately. restic stores only changes while the app runs, and is the default for volumes and the cluster in new clusters. For an archive, dynos that mount a volume stop while it is packed, except for Kith's database servers. Repeat --to for several targets. Repeat the command with the same target to replace the schedule; it keeps its engine. A bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and AWS_REGION if its server does not name its region. Backups of the cluster, and all backups in a directory, bucket or backup site, are sealed. ${PASSPHRASE_HELP}`,
+  details: `The first backup starts immediately. restic stores only changes while the app runs, and is the default for volumes and the cluster in new clusters. For an archive, dynos that mount a volume stop while it is packed, except for Kith's database servers. Repeat --to for several targets. To change a schedule, repeat the command with the same target. An omitted flag or passphrase keeps its value, and an empty flag restores its default. Each of the last seven days also keeps its first backup, unless --keep is below 7. A bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and AWS_REGION if its server does not name its region. Backups of the cluster, and all backups in a directory, bucket or backup site, are sealed. ${PASSPHRASE_HELP}`,
   examples: [
     'kith backups:schedule cluster --to attic:/mnt/nas/kith',
     'kith backups:schedule database -a blog --peer attic --at "0 * * * *"',
@@ -38,25 +38,31 @@ export default defineCommand({
     const { api, screen, args, flags, world } = context;
     const named = [...flags.peer, ...flags.to];
     const targets = (named.length === 0 ? [undefined] : named).map((to) => parseTarget(to, world, '--to '));
-    if (flags.engine !== undefined && !['restic', 'archive'].includes(flags.engine))
+    if (flags.engine && !['restic', 'archive'].includes(flags.engine))
       throw new UsageError(`Unknown engine "${flags.engine}". Available engines: restic, archive`);
+    const given = <Value>(
+      text: string | undefined,
+      parse: (text: string) => Value,
+    ): Value | null | undefined => (text === undefined ? undefined : text.trim() === '' ? null : parse(text));
+    const without = flags.without.filter((each) => each !== '').map(parseVolume);
     const settings = {
-      cron: flags.at,
-      time_zone: flags['time-zone'] ?? localZone(),
-      keep: parseCount('keep', flags.keep, 7),
-      engine: unchecked(flags.engine ?? 'auto'),
-      without: flags.without.map(parseVolume),
+      cron: given(flags.at, String),
+      time_zone: given(flags['time-zone'], String),
+      default_time_zone: localZone(),
+      keep: given(flags.keep, (text) => parseCount('keep', text, 0)),
+      engine: flags.engine === '' ? null : unchecked(flags.engine ?? 'auto'),
+      without: flags.without.length === 0 ? undefined : without,
       subject: await subjectOf(context, args.what, args.name),
     };
     const isSealed = (target: Fields): boolean =>
       settings.subject.type === 'cluster' || target.type !== 'peer';
-    const passphrase = targets.some(isSealed) ? await readNewPassphrase(world) : null;
+    const passphrase = targets.some(isSealed) ? await readChangedPassphrase(world) : undefined;
     const schedules: BackupScheduleResource[] = [];
     for (const target of targets) {
       const body = {
         ...settings,
         target: unchecked(target),
-        passphrase: isSealed(target) ? passphrase : null,
+        passphrase: isSealed(target) ? passphrase : undefined,
       };
       const schedule = await screen.progress(
         'Scheduling backups',
@@ -64,26 +70,30 @@ export default defineCommand({
         ({ id }) => `done, ${id}`,
       );
       schedules.push(schedule);
-      if (schedule.engine === undefined && (flags.engine === 'restic' || flags.without.length > 0))
+      if (schedule.engine === undefined && (flags.engine === 'restic' || without.length > 0))
         throw new CliError(
           'The agent is too old for --engine and --without, so it has scheduled whole archives',
           {
             hint: `Upgrade it and repeat this command, or run \`kith backups:unschedule ${schedule.id}\``,
           },
         );
-      if (!screen.isJson) screen.line(describe(schedule));
+      if (!screen.isJson) screen.lines(describe(schedule));
       for (const note of schedule.notes ?? []) screen.warn(note);
     }
     const others = schedules.slice(0, -1);
     if (screen.isJson) return screen.json({ ...schedules.at(-1), ...(others.length > 0 && { others }) });
-    if (passphrase !== null)
+    if (passphrase !== undefined)
       screen.line('Keep the passphrase outside the cluster. You need it if all hosts are lost.');
   },
 });
 
-function describe({ subject, location, cron, time_zone, repository }: BackupScheduleResource): string {
+function describe(schedule: BackupScheduleResource): readonly string[] {
+  const { subject, location, cron, time_zone, keep, repository, without = [] } = schedule;
   const engine = repository === undefined ? '' : `, into the restic repository ${repository}`;
-  return `Backing up ${subject} to ${location} at "${cron}" (${time_zone})${engine}. See \`kith backups\``;
+  return [
+    `Backing up ${subject} to ${location} at "${cron}" (${time_zone})${engine}. See \`kith backups\``,
+    `It keeps ${keep} good backup${keep === 1 ? '' : 's'}${without.length === 0 ? '' : `, and leaves out ${without.join(', ')}`}`,
+  ];
 }
 
 function parseVolume(text: string): { readonly app: string; readonly name: string } {

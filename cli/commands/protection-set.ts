@@ -7,6 +7,17 @@ import { keyValue } from '../../src/lib/text/overridden.ts';
 const FORMS =
   'The settings copies, failover, backups and outside are on or off. Failover can also be patient or fast. The others are at=CRON, time-zone=ZONE, keep=COUNT, test-days=COUNT and test-budget=SIZE. An office backs up its sites with sites=on, and has sites-at=CRON, sites-quota=SIZE and sites-budget=SIZE or off';
 
+const CLEARED = new Map([
+  ['at=', 'cron'],
+  ['time-zone=', 'time_zone'],
+  ['keep=', 'keep'],
+  ['test-days=', 'test_days'],
+  ['test-budget=', 'test_budget_mib'],
+  ['sites-at=', 'sites_cron'],
+  ['sites-quota=', 'sites_quota_mib'],
+  ['sites-budget=', 'sites_budget_mib'],
+]);
+
 export default defineCommand({
   args: {
     settings: {
@@ -19,7 +30,7 @@ export default defineCommand({
     'dry-run': { kind: 'boolean', summary: 'only show what would change' },
     adopt: { kind: 'boolean', summary: 'also let existing live copies fail over' },
   },
-  details: `${FORMS}. A volume waits five minutes for a silent host with failover=patient, and 30 seconds with failover=fast. Turning copies off deletes the live copies that the policy made. Backups stay.`,
+  details: `${FORMS}. An empty value, as in keep=, restores the default. A volume waits five minutes for a silent host with failover=patient, and 30 seconds with failover=fast. Turning copies off deletes the live copies that the policy made. Backups stay.`,
   examples: [
     'kith protection:set on --dry-run',
     'kith protection:set failover=fast',
@@ -50,6 +61,8 @@ export default defineCommand({
 
 function parseSetting(word: string): readonly [string, unknown] {
   if (word === 'on' || word === 'off') return ['enabled', word === 'on'];
+  const cleared = CLEARED.get(word);
+  if (cleared !== undefined) return [cleared, null];
   const [, key = '', value = ''] = /^([a-z-]+)=(.+)$/.exec(word) ?? [];
   if (/^(copies|failover|backups|outside|sites)=(on|off)$/.test(word)) return [key, value === 'on'];
   if (/^(keep|test-days)=\d+$/.test(word)) return [key.replace('-', '_'), Number(value)];

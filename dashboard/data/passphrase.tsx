@@ -5,7 +5,7 @@ import { InputError } from '../parts/form.tsx';
 import { PlainWarning } from '../people/plain-warning.tsx';
 
 /** Asks twice, because a typo would make the backup useless. */
-export function NewPassphrase(): VNode {
+export function NewPassphrase({ isOptional = false }: { readonly isOptional?: boolean }): VNode {
   return (
     <>
       <PlainWarning />
@@ -14,9 +14,16 @@ export function NewPassphrase(): VNode {
         name="passphrase"
         type="password"
         autocomplete="new-password"
-        hint="At least 12 characters. Keep it outside the cluster: you need it if all hosts are lost."
+        isOptional={isOptional}
+        hint={`At least 12 characters. Keep it outside the cluster: you need it if all hosts are lost.${isOptional ? ' Only an existing schedule needs none.' : ''}`}
       />
-      <Field label="Repeat the passphrase" name="repeated" type="password" autocomplete="new-password" />
+      <Field
+        label="Repeat the passphrase"
+        name="repeated"
+        type="password"
+        autocomplete="new-password"
+        isOptional={isOptional}
+      />
     </>
   );
 }

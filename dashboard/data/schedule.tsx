@@ -4,7 +4,7 @@ import type { BackupScheduleResource } from '../../src/api/data/backup.ts';
 import type { BodyAt } from '../../src/api/client.ts';
 import { api } from '../lib/api.ts';
 import { DialogButton } from '../parts/dialog.tsx';
-import { Field, Select, numberOf, textOf } from '../parts/fields.tsx';
+import { Field, Select, numberOf, optionalOf, textOf } from '../parts/fields.tsx';
 import { Notes } from '../parts/notice.tsx';
 import { HostSelect } from './host-select.tsx';
 import { NewPassphrase, newPassphraseOf } from './passphrase.tsx';
@@ -19,6 +19,7 @@ type Props = {
 };
 
 const TIMES = [
+  { value: '', label: 'As before, or else daily at 03:00' },
   { value: '0 3 * * *', label: 'Daily at 03:00' },
   { value: '0 * * * *', label: 'Every hour' },
   { value: '0 3 * * 0', label: 'Sundays at 03:00' },
@@ -38,14 +39,25 @@ export function Schedule(props: Props): VNode {
     api.post('/kith/backup-schedules', {
       subject,
       target: targetOf(form),
-      cron: textOf(form, 'cron'),
-      time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
-      keep: numberOf(form, 'keep'),
+      cron: optionalOf(form, 'cron'),
+      default_time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+      keep: optionalOf(form, 'keep') === undefined ? undefined : numberOf(form, 'keep'),
       engine: 'auto',
-      passphrase: newPassphraseOf(form),
+      passphrase: newPassphraseOf(form) || undefined,
     });
-  const result = ({ subject: what, location, notes }: BackupScheduleResource): VNode => (
-    <Notes outcome={`Scheduled backups of ${what} to ${location}.`} notes={notes} />
+  const result = ({
+    subject: what,
+    location,
+    cron,
+    time_zone: zone,
+    keep,
+    without,
+    notes,
+  }: BackupScheduleResource): VNode => (
+    <Notes
+      outcome={`Scheduled backups of ${what} to ${location}, at "${cron}" (${zone}). It keeps ${keep}${without ? `, and leaves out ${without.join(', ')}` : ''}.`}
+      notes={notes}
+    />
   );
   return (
     <DialogButton
@@ -55,9 +67,18 @@ export function Schedule(props: Props): VNode {
     >
       <Target {...props} />
       <Select label="When" name="cron" options={TIMES} />
-      <Field label="Backups to keep" name="keep" type="number" value="7" min={1} max={1_000} />
+      <Field
+        label="Backups to keep"
+        name="keep"
+        type="number"
+        min={1}
+        max={1_000}
+        isOptional
+        placeholder="As before, or else 7"
+      />
       <p class="muted">
-        The first backup starts now. This replaces a schedule with the same target.
+        The first backup starts now. If a schedule has the same target, this changes it, and empty fields keep
+        their values.
         {subject.type === 'cluster' && ' Dynos that mount a volume may stop while it is packed.'}
       </p>
     </DialogButton>
@@ -81,14 +102,15 @@ function Target({ subject, holder, target = 'peer' }: Props): VNode {
           <Field
             label="Region"
             name="region"
-            value="us-east-1"
+            placeholder="As before, or else us-east-1"
+            isOptional
             hint="Kith corrects it if the server names another"
           />
           <Field label="Access key ID" name="key" />
           <Field label="Secret access key" name="secret" type="password" />
         </>
       )}
-      {(subject.type === 'cluster' || type !== 'peer') && <NewPassphrase />}
+      {(subject.type === 'cluster' || type !== 'peer') && <NewPassphrase isOptional />}
     </>
   );
 }
@@ -101,7 +123,7 @@ function targetOf(form: FormData): Wish['target'] {
     return {
       type,
       url: text('url'),
-      region: text('region'),
+      region: optionalOf(form, 'region'),
       access_key_id: text('key'),
       secret_access_key: text('secret'),
     };

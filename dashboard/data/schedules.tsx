@@ -84,7 +84,10 @@ function Run({ schedule: { id, subject, location, keep } }: Props): VNode {
       title={`Back up ${subject} to ${location}`}
       action={{ name: 'Back up now', run }}
     >
-      <p>The backup goes on if you close this page. It counts among the {keep} that are kept.</p>
+      <p>
+        The backup goes on if you close this page. It counts among the {keep} that are kept
+        {keep >= 7 && ', but displaces no nightly backup of the last week'}.
+      </p>
     </DialogButton>
   );
 }

@@ -68,3 +68,10 @@ export const flag = z.union([z.boolean(), z.literal([0, 1]).transform(Boolean)],
 
 /** The field of every request that can overrule a silent host. See `Consent`. */
 export const consentFields = { without_majority: z.boolean().optional() };
+
+/** A setting that stays as it is if omitted. Null and the empty string both give null, which asks for its default. */
+export function clearable<Shape extends z.ZodType>(
+  shape: Shape,
+): z.ZodOptional<z.ZodType<z.output<Shape> | null, z.input<Shape> | null>> {
+  return z.preprocess((value) => (value === '' ? null : value), shape.nullable()).optional() as never;
+}

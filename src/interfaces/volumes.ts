@@ -24,7 +24,7 @@ export interface Volumes {
   /** A consistent tar of a database server's volume. Null unless the server can write one while it runs. */
   onlineTar(ref: VolumeRef, signal: AbortSignal): Promise<AsyncIterable<Uint8Array> | null>;
   /** Stores a backup on `to`. Resolves once it is durable there and recorded in the ledger. */
-  store(ref: VolumeRef, to: PeerId): Promise<BackupId>;
+  store(ref: VolumeRef, to: PeerId, isForPoint?: boolean): Promise<BackupId>;
   /** Replaces the volume's files with an archive from this peer's blob store. */
   restore(ref: VolumeRef, archive: BlobId): Promise<void>;
   /**

@@ -50,15 +50,16 @@ export function latestSlugs(app: App): readonly SlugRef[] {
   return app.recent.slugs.map(({ slug }) => slug);
 }
 
-/** The backups that are kept, the newest first. */
+/** The backups that are kept, the newest first. Those of restore points count apart. */
 export function backupsInReach(app: App): readonly Backup[] {
   const counts = new Map<string, number>();
   const pinned = new Set(pointsOf(app).flatMap(({ volumes }) => volumes.map(({ backup }) => backup)));
   return [...app.backups.values()]
     .sort((a, b) => compareStamps(b, a))
-    .filter(({ id, name }) => {
-      const count = (counts.get(name) ?? 0) + 1;
-      counts.set(name, count);
+    .filter(({ id, name, isForPoint = false }) => {
+      const key = `${name} ${isForPoint}`;
+      const count = (counts.get(key) ?? 0) + 1;
+      counts.set(key, count);
       return count <= BACKUPS_IN_REACH || pinned.has(id);
     });
 }

@@ -109,6 +109,38 @@ test('backs up a database to a directory, keeps the newest, and restores it', SL
   expect(await visit()).toBe(saved + 2);
 });
 
+test(
+  'a changed schedule keeps what is omitted, clears what is empty, and names what it deletes',
+  SLOW,
+  async () => {
+    await ash.kith(['apps:create', 'notes', '--no-remote']);
+    await ash.kith(['volumes:create', 'data', '-a', 'notes']);
+    const words = ['cluster', '--to', `ash:${join(cluster.dir, 'changed')}`];
+    mkdirSync(join(cluster.dir, 'changed'));
+    const first = await schedule(...words, '--keep', '30', '--engine', 'archive', '--without', 'notes/data');
+    const change = (...flags: readonly string[]) =>
+      ash.json<BackupScheduleResource>(['backups:schedule', ...words, ...flags], {
+        env: { KITH_BACKUP_PASSPHRASE: '', TZ: 'Asia/Tokyo' },
+      });
+    const kept = { cron: LATER[1], time_zone: 'UTC', keep: 30, engine: 'archive', without: ['notes/data'] };
+    expect(await change()).toMatchObject(kept);
+    await ash.kith(['backups:unschedule', first.schedule]);
+    expect(await change()).toMatchObject(kept);
+    const cleared = await change('--keep', '', '--without', '');
+    expect([cleared.keep, cleared.without, cleared.notes?.join()]).toEqual([
+      7,
+      undefined,
+      expect.not.stringContaining('deletes'),
+    ]);
+    expect((await change('--keep', '1')).notes?.[0]).toMatch(
+      new RegExp(`deletes 1 backup: ${first.id} .* --keep 7$`),
+    );
+    await ash.kith(['backups:unschedule', first.schedule]);
+    await ash.kith(['backups:destroy', first.id, '--confirm', first.id]);
+    await ash.kith(['apps:destroy', 'notes', '--confirm', 'notes']);
+  },
+);
+
 test.each(['member', 'viewer', 'collaborator'])('a %s cannot fetch or change backups', SLOW, async (role) => {
   const { token } = await ash.json<{ token: string }>([
     'tokens:create',

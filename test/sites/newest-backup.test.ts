@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { lastOfEachPeriod } from '../../src/data/backups/retention.ts';
 import { fallsShort, shortfallOf, timeAfter } from '../../src/data/backup-sites/newest-backup.ts';
 
 const OLD = 'kith-cluster-pi-20261202T030000Z-000000.tar.age';
@@ -16,13 +15,4 @@ test('archives fall short only if they lack the last reported one', () => {
   expect(fallsShort([], {})).toBe(false);
   expect(shortfallOf(NEW, ORDER)).toBeNull();
   expect(shortfallOf(OLD, ORDER)).toMatch(/2026-12-03.* was missing.*2026-12-02/);
-});
-
-test('many backups on one day count as one', () => {
-  const runs = [3, 2, 1, 0, -24, -48, -72].map((hours) => ({ at: AT + hours * 3_600_000, error: null }));
-  expect(lastOfEachPeriod(runs, { cron: '0 3 * * *', zone: 'UTC', keep: 3 })).toEqual([
-    runs[0],
-    runs[4],
-    runs[5],
-  ]);
 });

@@ -13,18 +13,17 @@ import { repositoryName } from '../../../src/ledger/backups/schedule-names.ts';
 
 /**
  * Gives a schedule a repository if it is to use restic. A known schedule keeps its engine unless the request names one.
- * @param engine `auto` comes from clients that know about restic. Others expect archives
+ * @param engine `auto` comes from clients that know about restic. Others expect archives. Null chooses as for a new schedule
  */
 export async function chooseEngine(
   request: ApiRequest,
   plain: BackupSchedule,
-  engine: 'restic' | 'archive' | 'auto' | undefined,
+  engine: 'restic' | 'archive' | 'auto' | null | undefined,
 ): Promise<{ readonly schedule: BackupSchedule; readonly notes: readonly string[] }> {
   const view = request.view();
   const before = view.backups.schedules.get(plain.id);
   const isDefault =
-    engine === 'auto' &&
-    before === undefined &&
+    (engine === null || (engine === 'auto' && before === undefined)) &&
     plain.subject.type !== 'database' &&
     view.safeguards.has('restic-backups');
   if (engine === 'archive' || (engine !== 'restic' && !isDefault && before?.repository === undefined))

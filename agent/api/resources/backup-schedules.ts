@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { parseBackupTimes } from '../../../src/data/backups/next-backup.ts';
 import { seesAllApps, mayView } from '../../../src/api/access.ts';
-import { backupScheduleResource } from '../../../src/api/data/backup.ts';
+import { backupScheduleResource, PASSPHRASE_LENGTH_MIN } from '../../../src/api/data/backup.ts';
 import type { BackupScheduleResource } from '../../../src/api/data/backup.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { backupEndpoints } from '../../../src/api/endpoints/backups.ts';
@@ -31,6 +31,9 @@ import { chooseEngine } from './backup-engine.ts';
 import { scheduleId } from '../../../src/ledger/backups/schedule-names.ts';
 import { mustFindBackupSite } from '../../../src/ledger/backups/backup-sites.ts';
 import { policyNotes } from '../../../src/data/protection/policy-notes.ts';
+import { shortenedRetention } from '../../../src/data/backups/shortened-retention.ts';
+import { DEFAULT_POLICY } from '../../../src/ledger/protection/policy.ts';
+import { changedSetting } from '../../../src/lib/changed-setting.ts';
 
 type Asked = BodyOf<typeof backupEndpoints.schedule>;
 
@@ -75,16 +78,28 @@ function list(request: ApiRequest): Reply<readonly BackupScheduleResource[]> {
 
 async function set(request: ApiRequest, asked: Asked): Promise<Reply<BackupScheduleResource>> {
   const { localPeer, backups } = request.api;
-  const { cron, zone } = parseBackupTimes(asked.cron, asked.time_zone);
-  const [subject, given] = [subjectOf(request, asked), targetOf(request, asked)];
-  if (asked.passphrase == null && (subject.type === 'cluster' || given.type !== 'peer')) {
+  const subject = subjectOf(request, asked);
+  // An ended schedule counts too, because its backups would expire by the new settings.
+  const before = request.view().backups.schedules.get(scheduleId(subject, targetOf(request, asked)));
+  const given = targetOf(request, asked, before?.target);
+  const { cron, zone } = parseBackupTimes(
+    changedSetting(asked.cron, before?.cron, DEFAULT_POLICY.cron),
+    changedSetting(asked.time_zone, before?.zone, asked.default_time_zone ?? 'UTC'),
+  );
+  const sealed =
+    typeof asked.passphrase === 'string'
+      ? localPeer.seal('cluster', BACKUP_SECRETS.passphrase, asked.passphrase)
+      : asked.passphrase;
+  const passphrase = changedSetting(sealed, before?.passphrase, null);
+  if (passphrase === null && (subject.type === 'cluster' || given.type !== 'peer')) {
     throw new PlatformError(
       'invalid_params',
       'Backups of the cluster, and those in a directory, bucket or backup site, need a passphrase',
+      {
+        hint: `Give one of at least ${PASSPHRASE_LENGTH_MIN} characters. The CLI also reads KITH_BACKUP_PASSPHRASE`,
+      },
     );
   }
-  const passphrase =
-    asked.passphrase == null ? null : localPeer.seal('cluster', BACKUP_SECRETS.passphrase, asked.passphrase);
   const target = await backups.withRegion(given);
   const { isVersioned } = await backups.prepare(target);
   if (subject.type === 'cluster') await backups.mustBeListable(target);
@@ -95,13 +110,13 @@ async function set(request: ApiRequest, asked: Asked): Promise<Reply<BackupSched
     target,
     cron,
     zone,
-    keep: asked.keep,
+    keep: changedSetting(asked.keep, before?.keep, DEFAULT_POLICY.keep),
     passphrase,
     isEnded: false,
-    ...leftOut(request, asked),
+    ...leftOut(request, asked, before),
   };
-  const before = request.view().backups.schedules.get(id);
-  const { schedule, notes } = await chooseEngine(request, plain, asked.engine);
+  const { schedule: chosen, notes } = await chooseEngine(request, plain, asked.engine);
+  const { schedule, deleted } = shortenedRetention(request.view(), chosen, Date.now());
   await request.command({ type: 'backup.schedule', schedule });
   if (before !== undefined) backups.release(before);
   const versions = isVersioned
@@ -110,6 +125,11 @@ async function set(request: ApiRequest, asked: Asked): Promise<Reply<BackupSched
   return created({
     ...backupScheduleResource(request.view(), schedule),
     notes: [
+      ...(deleted === null
+        ? []
+        : [
+            `The ${deleted}. To prevent that, undo this change before then${before?.keep === schedule.keep ? '' : `, with --keep ${before?.keep}`}`,
+          ]),
       ...passphraseNotes(request.view(), before, schedule),
       ...notes,
       ...versions,
@@ -126,8 +146,13 @@ async function cancel(request: ApiRequest): Promise<Reply<{ readonly cancelled: 
   return ok({ cancelled: await request.api.backups.cancel(id) });
 }
 
-function leftOut(request: ApiRequest, { subject, without }: Asked): Pick<BackupSchedule, 'without'> {
-  if (without.length === 0) return {};
+function leftOut(
+  request: ApiRequest,
+  { subject, without }: Asked,
+  before: BackupSchedule | undefined,
+): Pick<BackupSchedule, 'without'> {
+  if (without === undefined && before?.without !== undefined) return { without: before.without };
+  if (without == null || without.length === 0) return {};
   if (subject.type !== 'cluster')
     throw new PlatformError('invalid_params', 'Only backups of the cluster can leave volumes out');
   request.mustHaveUpgraded(FORMAT_WITH_MIRRORS, 'the volumes that backups leave out');
@@ -157,19 +182,26 @@ function subjectOf(request: ApiRequest, { subject }: Asked): BackupSubject {
   return { type: 'database', app: addon.app, addon: addon.id };
 }
 
-export function targetOf(request: ApiRequest, { target }: Pick<Asked, 'target'>): BackupTarget {
-  if (target.type !== 'site') return rewritableTargetOf(request, target);
+export function targetOf(
+  request: ApiRequest,
+  { target }: Pick<Asked, 'target'>,
+  before?: BackupTarget,
+): BackupTarget {
+  if (target.type !== 'site') return rewritableTargetOf(request, target, before);
   return { type: 'site', name: mustFindBackupSite(request.view(), target.site).name };
 }
 
+/** @param before gives its region to the same bucket, unless the request names one */
 export function rewritableTargetOf(
   request: ApiRequest,
   target: Exclude<Asked['target'], { type: 'site' }>,
+  before?: BackupTarget | null,
 ): RewritableTarget {
   if (target.type === 'peer') return { type: 'peer', peer: peerNamed(request, target.peer) };
   if (target.type === 'directory')
     return { type: 'directory', peer: peerNamed(request, target.peer), path: resolve(target.path) };
   const secret = request.api.localPeer.seal('cluster', BACKUP_SECRETS.s3, target.secret_access_key);
   const url = new URL(target.url).href.replace(/(?<!\/)\/+$/, '');
-  return { type: 's3', url, region: target.region, keyId: target.access_key_id, secret };
+  const region = target.region ?? (before?.type === 's3' && before.url === url ? before.region : 'us-east-1');
+  return { type: 's3', url, region, keyId: target.access_key_id, secret };
 }

@@ -3,7 +3,7 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { historyEndpoints } from '../../../src/api/endpoints/history.ts';
 import { mustFindAddon } from '../../../src/api/addons/find-addon.ts';
 import { mustFindApp } from '../../../src/api/app.ts';
-import type { HistoryResource, RollbackResource } from '../../../src/api/data/history.ts';
+import { historyLoss, type HistoryResource, type RollbackResource } from '../../../src/api/data/history.ts';
 import { serverKind } from '../../../src/lib/databases/servers.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import { mergePeriods, outOfReach, periodWith } from '../../../src/data/wal-history/periods.ts';
@@ -37,13 +37,16 @@ async function set(
   asked: BodyOf<typeof historyEndpoints.set>,
 ): Promise<Reply<HistoryResource>> {
   const server = serverOf(request, request.param('provider'));
+  const before = request.view().histories.get(server.id)?.target;
   const target =
-    asked.target && (await request.api.backups.withRegion(rewritableTargetOf(request, asked.target)));
+    asked.target && (await request.api.backups.withRegion(rewritableTargetOf(request, asked.target, before)));
   if (target != null) {
     await request.api.backups.prepare(target);
     await request.api.histories.check(target);
   }
   const old = request.view().histories.get(server.id) ?? DEFAULT_HISTORY;
+  const hasLimits = asked.days !== undefined || asked.budget_mb !== undefined;
+  const loss = hasLimits ? historyLoss(await resource(request, server), asked) : null;
   const wish = {
     isOn: asked.enabled ?? true,
     target: target === undefined ? old.target : target,
@@ -51,7 +54,7 @@ async function set(
     budgetMiB: asked.budget_mb === undefined ? old.budgetMiB : asked.budget_mb,
   };
   await request.command({ type: 'history.set', app: server.id, wish });
-  return ok(await resource(request, server));
+  return ok({ ...(await resource(request, server)), ...(loss !== null && { notes: [loss] }) });
 }
 
 /** Collaborators do not learn where the cluster keeps its backups. */
@@ -137,6 +140,8 @@ async function resource(request: ApiRequest, { id, name }: App, since: number = 
     locations: history.stores.map(({ target }) => backupTargetText(view, target)),
     days: history.days,
     budget_bytes: limitsOf(history, history.stores[0], localPeer.peers()).budgetBytes,
+    default_budget_bytes: limitsOf({ ...history, budgetMiB: null }, history.stores[0], localPeer.peers())
+      .budgetBytes,
     bytes: storedBytes(spans.map(({ span }) => span)),
     periods: mergePeriods(spans, since).map(({ from, to }) => ({
       from: new Date(from).toISOString(),

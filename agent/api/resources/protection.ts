@@ -17,7 +17,7 @@ import {
 import { policyOf } from '../../../src/ledger/protection/policy.ts';
 import type { Policy } from '../../../src/ledger/protection/protection-types.ts';
 import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
-import { changedPolicy } from '../../../src/data/protection/changed-policy.ts';
+import { changedPolicy, SITE_QUOTA_MIB } from '../../../src/data/protection/changed-policy.ts';
 import { adoptCopies, declineBackups, resetChoices } from '../../../src/data/protection/choices.ts';
 import { olderMembers } from '../../../src/upgraded.ts';
 import { localZone } from '../../../src/dynos/schedule/local-zone.ts';
@@ -33,8 +33,6 @@ import { listSome } from '../../../src/lib/text/list-some.ts';
 import { visibleText } from '../../../src/lib/text/visible-text.ts';
 
 type Change = BodyOf<typeof protectionEndpoints.set>;
-
-const SITE_QUOTA_MIB = 20 * 1024;
 
 export const protectionRoutes = [
   route(protectionEndpoints.show, (request) => ok(shown(request))),
@@ -70,8 +68,15 @@ async function preview(request: ApiRequest, change: Change): Promise<PolicyPlanR
     subject: backupSubjectText(request.view(), subject),
     text,
   }));
-  effects.push(...unkeptGaps(request));
+  effects.push(...unkeptGaps(request), ...siteLosses(current(request), policy));
   return { ...shown(request, policy), effects: effects.sort((a, b) => a.subject.localeCompare(b.subject)) };
+}
+
+/** Only the sites know their backups. */
+function siteLosses(before: Policy, { keep, sites }: Policy): readonly PolicyEffect[] {
+  if (sites?.isOn !== true || keep >= before.keep) return [];
+  const text = `keeps backups of ${keep} instead of ${before.keep} days. Its next backup deletes the older ones`;
+  return [{ kind: 'change', subject: 'cluster of each site', text }];
 }
 
 function unkeptGaps(request: ApiRequest): readonly PolicyEffect[] {
@@ -94,11 +99,11 @@ function changed(request: ApiRequest, change: Change): Policy {
   const { localPeer } = request.api;
   const before = current(request);
   if (before.sites !== undefined || !Object.keys(change).some((key) => key.startsWith('sites')))
-    return changedPolicy(before, change);
+    return changedPolicy(before, change, localZone());
   request.mustHaveUpgraded(FORMAT_WITH_SITE_REPAIRS, 'backups of sites');
   const secret = localPeer.seal('cluster', BACKUP_SECRETS.passphrase, newSeed());
   const sites = { isOn: false, secret, cron: null, quotaMiB: SITE_QUOTA_MIB, budgetMiB: null };
-  return changedPolicy({ ...before, sites }, change);
+  return changedPolicy({ ...before, sites }, change, localZone());
 }
 
 function current(request: ApiRequest): Policy {

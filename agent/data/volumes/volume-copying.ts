@@ -93,14 +93,14 @@ export class VolumeCopying {
   }
 
   /** Creates a backup and stores it on the peer `to`. The hold on the dynos is released before the transfer. */
-  store(ref: VolumeRef, to: PeerId): Promise<BackupId> {
-    return this.#work.alone(ref, `store ${to}`, async () => {
+  store(ref: VolumeRef, to: PeerId, isForPoint: boolean = false): Promise<BackupId> {
+    return this.#work.alone(ref, `store ${to} ${isForPoint}`, async () => {
       const { localPeer } = this.#parts;
       await this.#work.reached(to, `Cannot back up volume "${this.#work.must(ref).volume.name}"`);
       const { archive, bytes } = await this.#backUp(ref);
       if (to !== localPeer.self) await this.#send(to, { do: 'keep', ...ref, archive });
       const backup = randomBytes(4).toString('hex') as BackupId;
-      const kept = { peer: to, archive, bytes };
+      const kept = { peer: to, archive, bytes, ...(isForPoint && { isForPoint }) };
       await localPeer.command({ type: 'volume.backup', ...ref, backup, kept }, BY_KITH);
       return backup;
     });

@@ -70,7 +70,7 @@ const requestShape = z.discriminatedUnion('do', [
   z.object({ do: z.literal('move'), ...ref, to: peer }),
   z.object({ do: z.literal('backup'), ...ref }),
   z.object({ do: z.literal('cancel'), ...ref }),
-  z.object({ do: z.literal('store'), ...ref, to: peer }),
+  z.object({ do: z.literal('store'), ...ref, to: peer, isForPoint: z.boolean().optional() }),
   z.object({ do: z.literal('keep'), ...ref, archive }),
   z.object({ do: z.literal('restore'), ...ref, archive, from: z.literal('holders').exactOptional() }),
   z.object({ do: z.literal('receive'), ...ref, copy, archive }),
@@ -178,8 +178,8 @@ export class AgentVolumes implements Volumes {
     await this.#askOwner({ do: 'restore', app, volume, archive: blob }, COPY_MS, anyReply);
   }
 
-  async store({ app, volume }: VolumeRef, to: PeerId): Promise<BackupId> {
-    return (await this.#askOwner({ do: 'store', app, volume, to }, COPY_MS, storedShape)).backup;
+  async store({ app, volume }: VolumeRef, to: PeerId, isForPoint: boolean = false): Promise<BackupId> {
+    return (await this.#askOwner({ do: 'store', app, volume, to, isForPoint }, COPY_MS, storedShape)).backup;
   }
 
   async restoreBackup({ app, volume }: VolumeRef, blob: BlobId): Promise<void> {
@@ -245,7 +245,7 @@ export class AgentVolumes implements Volumes {
       case 'cancel':
         return this.#copying.cancelBackup(volume);
       case 'store':
-        return { backup: await this.#copying.store({ app, volume }, asked.to) };
+        return { backup: await this.#copying.store({ app, volume }, asked.to, asked.isForPoint) };
       case 'keep':
         return this.#copying.keep(asked.archive, from);
       case 'restore': {

@@ -102,7 +102,9 @@ async function saveVolume(
   // A target that has gone away since the first pass fails the job, because nobody has checked the room for an archive.
   const schedule = snapshotSchedules(view, owned).find((each) => isPrepared(view, each, job.number));
   if (schedule === undefined)
-    return { backup: await volumes.store({ app: app.id, volume: volume.id }, hostForBackup(volume, peers)) };
+    return {
+      backup: await volumes.store({ app: app.id, volume: volume.id }, hostForBackup(volume, peers), true),
+    };
   const run = await backups.run(schedule.id, job.number);
   const { error = 'its result did not arrive' } =
     localPeer.view().backups.runs.find(({ id }) => id === run) ?? {};

@@ -29,7 +29,24 @@ type Session = Pick<Context, 'api' | 'screen' | 'world'>;
 export const PASSPHRASE_HELP = 'The passphrase comes from KITH_BACKUP_PASSPHRASE, a prompt or stdin.';
 
 export async function readPassphrase(world: World): Promise<string> {
-  const passphrase = world.env['KITH_BACKUP_PASSPHRASE'] ?? (await readSecret(world, 'Passphrase: '));
+  return mustBeLong(await askPassphrase(world, 'Passphrase: '));
+}
+
+export async function readNewPassphrase(world: World): Promise<string> {
+  return repeated(world, await readPassphrase(world));
+}
+
+/** Undefined if none is given, so that a schedule keeps the one that it has. */
+export async function readChangedPassphrase(world: World): Promise<string | undefined> {
+  const passphrase = await askPassphrase(world, 'Passphrase (Enter keeps that of an existing schedule): ');
+  return passphrase === '' ? undefined : repeated(world, mustBeLong(passphrase));
+}
+
+async function askPassphrase(world: World, question: string): Promise<string> {
+  return world.env['KITH_BACKUP_PASSPHRASE'] ?? (await readSecret(world, question));
+}
+
+function mustBeLong(passphrase: string): string {
   if (passphrase.length >= PASSPHRASE_LENGTH_MIN) return passphrase;
   throw new UsageError(
     `Expected a passphrase of at least ${PASSPHRASE_LENGTH_MIN} characters, got ${passphrase.length}`,
@@ -37,9 +54,8 @@ export async function readPassphrase(world: World): Promise<string> {
   );
 }
 
-/** Asks twice at a prompt, because a typo would make the backup useless. */
-export async function readNewPassphrase(world: World): Promise<string> {
-  const passphrase = await readPassphrase(world);
+/** Asks again at a prompt, because a typo would make the backup useless. */
+async function repeated(world: World, passphrase: string): Promise<string> {
   const isTyped = world.stdin.isTTY === true && world.env['KITH_BACKUP_PASSPHRASE'] === undefined;
   if (!isTyped || (await readSecret(world, 'Repeat it: ')) === passphrase) return passphrase;
   throw new CliError('The passphrases differ. Nothing was changed');

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { del, get, json, post, put } from '../endpoint.ts';
-import { consentFields, label } from '../fields.ts';
+import { clearable, consentFields, label } from '../fields.ts';
 import { PASSPHRASE_LENGTH_MIN } from '../data/backup.ts';
 import type { Warned } from '../data/volume.ts';
 import type {
@@ -39,7 +39,7 @@ export const targetShape = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('s3'),
     url,
-    region: label(100).default('us-east-1'),
+    region: label(100).optional(),
     access_key_id: label(200),
     secret_access_key: label(1_000),
   }),
@@ -48,18 +48,18 @@ const backupTarget = z.discriminatedUnion('type', [
   ...targetShape.options,
   z.object({ type: z.literal('site'), site: label(200) }),
 ]);
+/** An omitted setting keeps its value. Null or an empty value restores its default. */
 const schedule = z.object({
   subject,
   target: backupTarget,
-  cron: label(200).default('0 3 * * *'),
-  time_zone: label(100).default('UTC'),
-  keep: z.number().int().min(1).max(1_000).default(7),
-  passphrase: passphraseShape.nullish(),
-  engine: z.enum(['restic', 'archive', 'auto']).optional(),
-  without: z
-    .array(z.object({ app: label(200), name: label(300) }))
-    .max(100)
-    .default([]),
+  cron: clearable(label(200)),
+  time_zone: clearable(label(100)),
+  /** The default of `time_zone`, which is otherwise UTC. */
+  default_time_zone: label(100).optional(),
+  keep: clearable(z.number().int().min(1).max(1_000)),
+  passphrase: clearable(passphraseShape),
+  engine: clearable(z.enum(['restic', 'archive', 'auto'])),
+  without: clearable(z.array(z.object({ app: label(200), name: label(300) })).max(100)),
 });
 const restore = z.object({
   into: z.object({ app: label(200), name: label(300) }).nullish(),

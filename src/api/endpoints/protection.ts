@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import type { PolicyPlanResource, PolicyResource } from '../data/policy.ts';
 import { del, get, json, patch, post } from '../endpoint.ts';
-import { label } from '../fields.ts';
+import { clearable, label } from '../fields.ts';
 
+/** An omitted setting keeps its value. Null or an empty value restores its default. */
 const change = z
   .object({
     /** Sets `copies`, `failover`, `backups` and `test_days`, unless they are named too. */
@@ -14,22 +15,26 @@ const change = z
     pace: z.enum(['fast', 'patient']),
     backups: z.boolean(),
     outside: z.boolean(),
-    cron: label(100),
-    time_zone: label(100),
-    keep: z.number().int().min(1).max(1_000),
-    test_days: z.number().int().min(0).max(365),
-    test_budget_mib: z
-      .number()
-      .int()
-      .min(1)
-      .max(2 ** 30),
+    cron: clearable(label(100)),
+    time_zone: clearable(label(100)),
+    keep: clearable(z.number().int().min(1).max(1_000)),
+    test_days: clearable(z.number().int().min(0).max(365)),
+    test_budget_mib: clearable(
+      z
+        .number()
+        .int()
+        .min(1)
+        .max(2 ** 30),
+    ),
     /** Backs up every site for apps to this cluster. `enabled` does not change it. */
     sites: z.boolean(),
-    sites_cron: label(100),
-    sites_quota_mib: z
-      .int()
-      .min(1)
-      .max(2 ** 30),
+    sites_cron: clearable(label(100)),
+    sites_quota_mib: clearable(
+      z
+        .int()
+        .min(1)
+        .max(2 ** 30),
+    ),
     /** The traffic of one link in a month at which its backups stop. Null for no limit. */
     sites_budget_mib: z
       .int()

@@ -1,10 +1,9 @@
 import { backupRunsOf } from '../../ledger/backups/backup-duties.ts';
-import { isOfficeTarget } from '../../ledger/backups/backup-sites.ts';
 import type { BackupRun, BackupSchedule } from '../../ledger/backups/backup-types.ts';
 import { isPointSchedule } from '../../ledger/backups/point-schedules.ts';
 import { needsRun } from '../../ledger/restore-points/points.ts';
 import type { View } from '../../ledger/view.ts';
-import { nextTick } from '../../dynos/schedule/schedule.ts';
+import { nightlyRuns } from './nightly-runs.ts';
 import { lastRunsWithFolders } from './folder-rules.ts';
 import { awaitingRun } from '../../ledger/volumes/awaited-volumes.ts';
 
@@ -13,18 +12,14 @@ const FAILURES_KEPT = 10;
 /** Runs for restore points displace no others. They go once no point needs them, and a newer good run exists. */
 export function expiredOfSchedule(view: View, schedule: BackupSchedule): readonly BackupRun[] {
   if (isPointSchedule(schedule)) return expiredOfPoints(view, schedule);
-  const { id, keep, subject, target } = schedule;
+  const { id, keep, subject } = schedule;
   const runs = backupRunsOf(view, id);
   const app = subject.type === 'cluster' ? undefined : view.apps.get(subject.app);
   const newest = runs.find(({ error }) => error === null)?.serial ?? 0;
-  // A site also backs up after changes, and a busy hour must not displace a week.
-  const ofPeriods = isOfficeTarget(target) ? lastOfEachPeriod(runs, schedule) : [];
-  const spared = [...ofPeriods, ...lastRunsWithFolders(view, runs)];
+  const counted = runs.filter(({ point }) => point === undefined);
+  const spared = [...nightlyRuns(counted, schedule), ...lastRunsWithFolders(view, runs)];
   return [
-    ...expiredRuns(
-      runs.filter(({ point }) => point === undefined),
-      keep,
-    ).filter((run) => !spared.includes(run)),
+    ...expiredRuns(counted, keep).filter((run) => !spared.includes(run)),
     ...runs.filter((run) => run.point !== undefined && run.serial < newest && !needsRun(app, run)),
   ].filter((run) => awaitingRun(view, run.id) === undefined);
 }
@@ -44,16 +39,6 @@ function expiredOfPoints(
     if (run.point !== undefined) return app?.hasEnded === true || (app !== undefined && !needsRun(app, run));
     return ofCluster.filter(({ at }) => at > run.at).length >= Math.min(keep, Math.max(1, ofCluster.length));
   });
-}
-
-/** The last good run between each two scheduled times, for `keep` such periods. `runs` are newest first. */
-export function lastOfEachPeriod<Run extends Pick<BackupRun, 'at' | 'error'>>(
-  runs: readonly Run[],
-  schedule: Pick<BackupSchedule, 'cron' | 'zone' | 'keep'>,
-): readonly Run[] {
-  const good = runs.filter(({ error }) => error === null);
-  const periods = Map.groupBy(good, ({ at }) => nextTick(schedule, at));
-  return [...periods.values()].slice(0, schedule.keep).flatMap((each) => each.slice(0, 1));
 }
 
 /**

@@ -17,6 +17,8 @@ import type { PeerId } from '../../ids.ts';
 import { homeOf } from '../../ledger/volumes/home-of.ts';
 import { coveringSchedules, runsWith } from '../../ledger/backups/cluster-cover.ts';
 import { type DataSubject, dynosOn, type Finding, isNew, isOfServer, liveHost, type Sight } from './sight.ts';
+import { daysKept, nightlyRuns } from '../backups/nightly-runs.ts';
+import { shortenedRetention } from '../backups/shortened-retention.ts';
 import { standingOf } from '../../ledger/backups/proofs.ts';
 
 /** An admin gets an hour to object before other apps' data goes to a target that was chosen for one. */
@@ -84,10 +86,10 @@ export function* planBackups(
   const wanted = places.map((place) => scheduleAt(sight, subject, place, !isOfServer(sight, owned)));
   for (const schedule of wanted)
     if (!active.some((each) => settingsOf(each) === settingsOf(schedule)))
-      yield change(view, subject, schedule);
+      yield change(sight, subject, schedule);
   for (const schedule of active)
     if (!wanted.some(({ id }) => id === schedule.id))
-      yield change(view, subject, { ...schedule, isEnded: true });
+      yield change(sight, subject, { ...schedule, isEnded: true });
   yield* replacedBackups(sight, subject, owned, isLeft ? coveringSchedules(view, owned) : []);
 }
 
@@ -175,12 +177,14 @@ function* replacedBackups(
     for (const run of backupRunsOf(view, id)) {
       const isReplaced = [...successors, ...standIns]
         .filter((each) => isBesideData(schedule) || !isBesideData(each))
-        .some(
-          (each) =>
-            runsOf(each).filter(
-              ({ at, error, point }) => error === null && point === undefined && at > run.at,
-            ).length >= keep,
-        );
+        .some((each) => {
+          const newer = runsOf(each).filter(
+            ({ at, error, point }) => error === null && point === undefined && at > run.at,
+          );
+          // Hourly runs and backups by hand replace no week.
+          const days = Math.min(daysKept(schedule), daysKept(each));
+          return newer.length >= keep && nightlyRuns(newer, each).length >= days;
+        });
       if (run.file !== null && isReplaced && !needsRun(owned.app, run))
         yield {
           tag: 'expire',
@@ -192,10 +196,13 @@ function* replacedBackups(
   }
 }
 
-function change(view: View, subject: DataSubject, schedule: BackupSchedule): Finding {
-  const place = backupTargetText(view, schedule.target);
+function change({ view, now }: Sight, subject: DataSubject, wanted: BackupSchedule): Finding {
+  const place = backupTargetText(view, wanted.target);
+  const { schedule, deleted } = wanted.isEnded
+    ? { schedule: wanted, deleted: null }
+    : shortenedRetention(view, wanted, now);
   const text = schedule.isEnded
     ? `gets no more backups to ${place}`
-    : `gets backups to ${place}, and keeps ${schedule.keep}`;
+    : `gets backups to ${place}, and keeps ${schedule.keep}${deleted === null ? '' : `. Its ${deleted}`}`;
   return { tag: 'write', subject, text, command: { type: 'backup.schedule', schedule, isByPolicy: true } };
 }

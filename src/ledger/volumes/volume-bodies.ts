@@ -95,7 +95,9 @@ export const volumeBodies: BodySchemas<VolumeBody> = {
     app,
     volume,
     backup,
-    kept: z.object({ peer, archive: blob, bytes: count }).nullable(),
+    kept: z
+      .object({ peer, archive: blob, bytes: count, isForPoint: z.literal(true).exactOptional() })
+      .nullable(),
   }),
   'volume.replicate': z.object({
     app,

@@ -10,7 +10,13 @@ import type { Home } from './home-types.ts';
 export type VolumePlace = { readonly peer: PeerId; readonly copy: string };
 
 /** An archive of a volume's files, and the peer that was asked to keep it. */
-export type KeptBackup = { readonly peer: PeerId; readonly archive: BlobId; readonly bytes: number };
+export type KeptBackup = {
+  readonly peer: PeerId;
+  readonly archive: BlobId;
+  readonly bytes: number;
+  /** Made for a restore point, so it displaces no backup by hand. */
+  readonly isForPoint?: true;
+};
 
 /** Why a volume's dynos are kept from running. */
 export type VolumeHold = 'move' | 'backup' | 'restore';

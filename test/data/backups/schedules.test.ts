@@ -4,10 +4,14 @@ import { applyOps, emptyFold } from '../../../src/ledger/fold.ts';
 import { blobId, cluster, sync, testSigner } from '../../ledger/builders.ts';
 import { nextBackup, parseBackupTimes } from '../../../src/data/backups/next-backup.ts';
 import { storedBackups } from '../../../src/ledger/backups/stored-backups.ts';
-import { expiredRuns } from '../../../src/data/backups/retention.ts';
+import { expiredOfSchedule, expiredRuns } from '../../../src/data/backups/retention.ts';
+import { shortenedRetention } from '../../../src/data/backups/shortened-retention.ts';
+import { historyLoss, type HistoryResource } from '../../../src/api/data/history.ts';
+import { changedPolicy } from '../../../src/data/protection/changed-policy.ts';
+import { DEFAULT_POLICY } from '../../../src/ledger/protection/policy.ts';
 import { blobsInReach } from '../../../src/hosts/blobs/reach.ts';
 import type { OpId } from '../../../src/ids.ts';
-import type { BackupRun } from '../../../src/ledger/backups/backup-types.ts';
+import type { BackupRun, BackupSchedule } from '../../../src/ledger/backups/backup-types.ts';
 import { sceneOf } from '../../../src/api/survival/host-losses.ts';
 import { missingSteps } from '../../../src/api/hosts/missing-steps.ts';
 import { backupProblems } from '../../../src/monitoring/problems/checks/volumes.ts';
@@ -73,6 +77,111 @@ test('retention keeps the newest good backups and the latest run through any fai
     }),
     { seed: 1 },
   );
+});
+
+/** Runs a schedule at these hours after `AT`, and applies retention after each run. */
+function afterRuns(
+  hours: readonly number[],
+  change: Partial<BackupSchedule> = {},
+  error = (_hour: number): string | null => null,
+) {
+  const schedule: BackupSchedule = {
+    id: GOOD.schedule,
+    subject: { type: 'cluster' },
+    target: { type: 'peer', peer: GOOD.peer },
+    ...NIGHTLY,
+    keep: 7,
+    passphrase: null,
+    isEnded: false,
+    ...change,
+  };
+  const backups = {
+    checks: new Map(),
+    schedules: new Map([[schedule.id, schedule]]),
+    runs: [] as BackupRun[],
+  };
+  const view = { ...emptyFold().view, backups };
+  for (const [serial, hour] of hours.entries()) {
+    backups.runs.unshift({
+      ...GOOD,
+      id: `run${serial}` as OpId,
+      serial,
+      at: AT + hour * HOUR,
+      error: error(hour),
+    });
+    const expired = expiredOfSchedule(view, schedule);
+    backups.runs = backups.runs.filter((run) => !expired.includes(run));
+  }
+  return { view, schedule, left: backups.runs.map(({ at }) => (at - AT) / HOUR).reverse() };
+}
+
+const series = (count: number, step: number, first = 0) =>
+  Array.from({ length: count }, (_, n) => first + n * step);
+
+test('backups by hand and hourly runs push out no nightly backup', () => {
+  const [nights, byHand] = [series(9, 24), series(12, 1, 200)];
+  expect(afterRuns(nights).left).toEqual(nights.slice(-7));
+  expect(afterRuns([...nights, ...byHand]).left).toEqual([...nights.slice(-7), ...byHand.slice(-7)]);
+  // The day in Berlin begins 21 hours after `AT`.
+  expect(afterRuns(series(200, 1), { cron: '0 * * * *' }).left).toEqual([
+    ...series(7, 24, 45),
+    ...series(7, 1, 193),
+  ]);
+  const partial = afterRuns([...nights, ...byHand], {}, () => 'A host was off');
+  expect(partial.left).toEqual(expect.arrayContaining(nights.slice(-7)));
+});
+
+test('an owner who asks for less than a week gets exactly that', () => {
+  expect(afterRuns([0, 24, 48, 50, 51], { keep: 2 }).left).toEqual([50, 51]);
+  expect(afterRuns([0, 24, 48, 50, 51], { keep: 1 }).left).toEqual([51]);
+});
+
+test.each([90_000, -AT / HOUR])(
+  'runs under a clock that is off by %d hours cost one night at most',
+  (off) => {
+    const nights = series(7, 24);
+    expect(afterRuns([...nights, ...series(10, 0.125, off)]).left.slice(0, 6)).toEqual(nights.slice(1));
+  },
+);
+
+test('a change names the backups that it deletes, and leaves time to undo it', () => {
+  const { view, schedule } = afterRuns(series(10, 24), { keep: 10 });
+  const changed = (change: Partial<BackupSchedule>, hour = 220) =>
+    shortenedRetention(view, { ...schedule, ...change }, AT + hour * HOUR);
+  for (const change of [{}, { cron: '0 4 * * *' }, { keep: 30 }]) expect(changed(change).deleted).toBeNull();
+  expect(changed({ keep: 9 }).deleted).toBe(
+    'next backup deletes 2 backups: run1 (2026-01-06 03:00:10), run0 (2026-01-05 03:00:10)',
+  );
+  expect(changed({ cron: '0 * * * *' }).deleted).toMatch(/^next 10 backups delete 3 backups: run2/);
+  const due = changed({ keep: 2, cron: '0 4 * * *' }).schedule;
+  expect([220, 220.3].map((hour) => nextBackup(due, view.backups.runs[0], AT + hour * HOUR))).toEqual([
+    'wait',
+    'due',
+  ]);
+});
+
+test('the policy keeps an omitted setting, and gives an empty one its default', () => {
+  const before = { ...DEFAULT_POLICY, keep: 30, cron: '0 5 * * *', zone: 'Asia/Tokyo' };
+  expect(changedPolicy(before, { cron: null })).toEqual({ ...before, cron: '0 3 * * *' });
+  expect(changedPolicy(before, { keep: null, time_zone: null }, 'Europe/Rome')).toEqual({
+    ...before,
+    keep: 7,
+    zone: 'Europe/Rome',
+  });
+});
+
+test('lower limits of a rollback history say what they delete', () => {
+  const history = {
+    days: 30,
+    bytes: 2 ** 30,
+    budget_bytes: 2 ** 32,
+    periods: [{ from: '2026-01-01T00:00:00Z', to: '2026-01-20T00:00:00Z' }],
+    now: '2026-01-20T00:00:00Z',
+  } as unknown as HistoryResource;
+  for (const change of [{}, { days: 20 }, { budget_mb: 2_000 }])
+    expect(historyLoss(history, change)).toBeNull();
+  expect(historyLoss(history, { days: 2 })).toContain('from before 2026-01-18');
+  expect(historyLoss(history, { budget_mb: 24 })).toContain('oldest 1000 MB');
 });
 
 test('backups that lack a volume do not displace the last one that has it', () => {

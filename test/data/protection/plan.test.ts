@@ -245,8 +245,14 @@ test.for([
     scene.backUp(first(scene).id, 'No space left');
     scene.facts[1] = { disk: { freeMiB: 100, totalMiB: 200_000 } };
     const { id, keep } = first(scene.settle());
-    for (let night = 0; night < keep; night += 1) scene.backUp(id, night === 0 ? 'failed' : null);
+    for (let night = 0; night < keep; night += 1) {
+      scene.now += 86_400_000;
+      scene.backUp(id, night === 0 ? 'failed' : null);
+    }
+    // A backup by hand does not make a seventh night.
+    scene.backUp(id);
     expect(countExpired()).toBe(0);
+    scene.now += 86_400_000;
     scene.backUp(id);
     expect(countExpired()).toBe(expired);
   },

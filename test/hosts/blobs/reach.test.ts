@@ -81,6 +81,27 @@ test('retains the newest backups of a volume, even after it is destroyed', () =>
   expect(blobsInReach(peer.view).has(blobId('backup 1'))).toBe(true);
 });
 
+test('restore points displace no backup by hand', () => {
+  const peer = peerWithApp();
+  const ref = { app: appId(1), volume: '00000000-0000-4000-8000-000000000001' as VolumeId };
+  peer.run({
+    type: 'volume.create',
+    ...ref,
+    name: 'data',
+    place: { peer: peer.id, copy: '00000000000000c1' },
+  });
+  for (let n = 1; n <= 9; n += 1) {
+    const kept = {
+      peer: peer.id,
+      archive: blobId(`backup ${n}`),
+      bytes: n,
+      ...(n > 1 && { isForPoint: true as const }),
+    };
+    peer.run({ type: 'volume.backup', ...ref, backup: `0000000${n}` as BackupId, kept });
+  }
+  expect(backupsInReach(peer.app()).map(({ bytes }) => bytes)).toEqual([9, 8, 7, 6, 5, 4, 3, 1]);
+});
+
 test('knows the successor of a slug that is too old for a rollback', () => {
   const peer = peerWithApp();
   for (let n = 1; n <= 50; n += 1) peer.run(deploy(`slug ${n}`));

@@ -128,7 +128,7 @@ async function schedule(context: Context, volume: VolumeResource): Promise<void>
         subject: { type: 'volume', app: app.name, name },
         target: { type: 'peer', peer },
         engine: 'auto',
-        time_zone: localZone(),
+        default_time_zone: localZone(),
       });
       return poll(
         async () => (await api.get('/kith/backups')).find((backup) => backup.schedule === id) ?? null,
