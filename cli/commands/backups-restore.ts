@@ -17,6 +17,7 @@ import {
   mustTakeOnly,
   restoreOther,
 } from '../lib/data/other-copies.ts';
+import { LOAD_FLAGS, loadFields, mustSuitLoad } from '../lib/data/databases/load-flags.ts';
 import { untilTrashed } from '../lib/data/ended-data.ts';
 
 export default defineCommand({
@@ -26,7 +27,7 @@ export default defineCommand({
     path: PATH_FLAG,
     folder: { value: 'NAME', summary: 'add the missing files of this host folder' },
     overwrite: { kind: 'boolean', summary: 'with --folder, also replace the files in --path' },
-    reset: { kind: 'boolean', summary: 'also drop tables and other objects that the backup lacks' },
+    ...LOAD_FLAGS,
     app: { short: 'a', value: 'APP', summary: 'app that gets a destroyed or kept database' },
     database: { value: 'NAME', summary: "database to take from a server's kept data" },
     as: { value: 'NAME', summary: "new name for an app, or for an add-on's config var" },
@@ -34,7 +35,7 @@ export default defineCommand({
     confirm: confirmFlag('NAME', 'name of the database or volume, to confirm'),
   },
   details:
-    'The backup is fetched and verified first, so a damaged one changes nothing. Replaced files stay in the trash on their host for a week. A destroyed app, volume or add-on is created again. The data of an ended dyno gets a new volume, which is mounted. A kept database is loaded into a new add-on. From a backup of the cluster, --into restores one volume, but not a single database, and --folder restores a host folder. That deletes nothing, and keeps no copy of what --overwrite replaces. If the host with the data is dead, use `kith volumes:recover`.',
+    'The backup is fetched and verified first, so a damaged one changes nothing. A database gets exactly the tables of its backup. What a restore replaces stays in the trash for a week. A destroyed app, volume or add-on is created again. The data of an ended dyno gets a new volume, which is mounted. A kept database is loaded into a new add-on. From a backup of the cluster, --into restores one volume, but not a single database, and --folder restores a host folder. That deletes nothing, and keeps no copy of what --overwrite replaces. If the host with the data is dead, use `kith volumes:recover`.',
   examples: [
     'kith backups:restore k3xq7m2a',
     'kith backups:restore k3xq7m2a --path photos/2026',
@@ -44,6 +45,7 @@ export default defineCommand({
   ],
   async run(context) {
     const { api, screen, args, flags, world } = context;
+    mustSuitLoad(flags, flags.folder === undefined && !flags.overwrite && !flags.deleted);
     if (flags.folder !== undefined || flags.overwrite) return restoreFolder(context, args.backup, flags);
     const site = siteOfTarget(args.backup);
     if (site !== undefined || flags.deleted) {
@@ -58,8 +60,10 @@ export default defineCommand({
     const owner = into?.app ?? flags.app;
     if (owner !== undefined) await untilTrashed(context.forApp(owner), args.backup);
     const backup = await findAnyCopy(api, args.backup);
+    const isDump = isOther(backup) ? backup.kind === 'dump' : backup.type === 'database';
+    mustSuitLoad(flags, isDump && (backup.kind !== 'trash' || into !== null));
     if (isOther(backup)) return restoreOther(context, backup, flags);
-    const { path, reset } = flags;
+    const { path } = flags;
     const url = `${copyPath(backup, path !== undefined)}/restore` as const;
     if (backup.kind === 'trash' && into === null && path === undefined)
       return restoreTrashed({ api, screen, world }, backup.id, flags);
@@ -87,7 +91,9 @@ export default defineCommand({
       describeRestore(what, backup.created_at ?? backup.id, path !== undefined),
     );
     const { warnings = [] } = await screen.progress(`Restoring ${what}`, (update) =>
-      whileRestoring(api, app, update, () => api.post(url, { into, reset, path }, { timeoutMs: COPY_MS })),
+      whileRestoring(api, app, update, () =>
+        api.post(url, { into, path, ...(isDump && loadFields(flags)) }, { timeoutMs: COPY_MS }),
+      ),
     );
     for (const warning of warnings) screen.warn(warning);
     if (screen.isJson) screen.json(backup);

@@ -1,12 +1,17 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { CliError } from '../lib/line/cli-error.ts';
+import { ApiError, CliError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
-import { confirm } from '../lib/line/confirm.ts';
+import { ask, confirm } from '../lib/line/confirm.ts';
 import { DUMP_MS, dumpPath, findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
 import { mustHaveFormat } from '../lib/data/databases/dump-format.ts';
+import { LOAD_FLAGS, loadFields, mustSuitLoad } from '../lib/data/databases/load-flags.ts';
+import type { Warned } from '../../src/api/data/volume.ts';
 import { copyInsteadOfFile, copyPath, wrongCopy } from '../lib/data/copies.ts';
+
+/** What becomes of the tables that a dump lacks. */
+type Others = 'drop' | 'keep' | 'ask';
 
 export default defineCommand({
   ofApp: true,
@@ -18,14 +23,15 @@ export default defineCommand({
     addon: { is: 'optional', summary: 'add-on name or attachment name' },
   },
   flags: {
-    reset: { kind: 'boolean', summary: 'also drop tables and other objects that the dump lacks' },
+    ...LOAD_FLAGS,
     confirm: confirmFlag('APP', 'app name, to confirm'),
   },
   details:
-    'The peer runs `pg_restore` in a single transaction. Objects in the dump replace those with the same name. If the restore fails, nothing changes.',
+    'A dump that Kith made gives exactly its tables. If another file lacks tables that the database has, Kith asks whether to drop them, and a script adds --reset or --keep-others. The replaced data stays in the trash for a week. If the restore fails, nothing changes.',
   examples: ['kith pg:backups:restore monday.dump -a blog'],
   async run(context) {
     const { api, screen, args, flags, world } = context;
+    mustSuitLoad(flags, true);
     if (/^https?:\/\//.test(args.file))
       throw new CliError('Expected a local file, got a URL', {
         hint: 'Download the dump first, as with `heroku pg:backups:download`',
@@ -38,16 +44,43 @@ export default defineCommand({
     if ('size' in found && (flags.reset || found.isFile()))
       await mustHaveFormat(path, args.file, 'custom', flags.reset ? 1 : 2);
     const addon = await findDatabase(context, POSTGRESQL, args.addon);
-    const loss = flags.reset ? 'drops everything' : 'overwrites the data';
+    const loss = flags['keep-others']
+      ? "overwrites the dump's tables"
+      : flags.reset
+        ? 'drops everything'
+        : 'overwrites the data';
     await confirm(world, [addon.app.name, addon.name], flags.confirm, `This ${loss} in ${addon.name}`);
     const into = { app: addon.app.id, name: addon.id };
-    // A separate endpoint, so an agent that cannot reset rejects the request.
-    const target = flags.reset ? (`/kith/addons/${addon.id}/data` as const) : dumpPath(addon);
-    await screen.progress(`Restoring ${screen.paintErr.cyan(addon.name)}`, (): Promise<unknown> =>
-      'id' in found
-        ? api.post(`${copyPath(found)}/restore`, { into, reset: flags.reset }, { timeoutMs: DUMP_MS })
-        : api.upload(target, { source: () => createReadStream(path), bytes: found.size }, DUMP_MS),
-    );
+    const { trash } = loadFields(flags);
+    const restore = (others: Others): Promise<Warned> =>
+      screen.progress(`Restoring ${screen.paintErr.cyan(addon.name)}`, async (): Promise<Warned> => {
+        if ('id' in found)
+          return api.post(
+            `${copyPath(found)}/restore`,
+            { into, ...loadFields(flags) },
+            { timeoutMs: DUMP_MS },
+          );
+        // A separate endpoint, so an agent that cannot reset rejects the request.
+        const target = others === 'drop' ? (`/kith/addons/${addon.id}/data` as const) : dumpPath(addon);
+        const query = new URLSearchParams({
+          ...(others === 'keep' && { reset: 'false' }),
+          ...(!trash && { trash: 'false' }),
+        });
+        const file = { source: () => createReadStream(path), bytes: found.size };
+        return JSON.parse(
+          await api.upload(query.size === 0 ? target : `${target}?${query.toString()}`, file, DUMP_MS),
+        );
+      });
+    const { warnings = [] } = await restore(
+      flags.reset ? 'drop' : flags['keep-others'] ? 'keep' : 'ask',
+    ).catch(async (error: unknown) => {
+      const canAsk = world.stdin.isTTY === true && 'size' in found && found.isFile();
+      if (!canAsk || !(error instanceof ApiError) || error.id !== 'confirmation_required') throw error;
+      const answer = (await ask(world, `${error.message}.\nType drop or keep: `)).trim();
+      if (answer === 'drop' || answer === 'keep') return restore(answer);
+      throw new CliError(`Expected drop or keep, got "${answer}". Nothing was changed`);
+    });
+    for (const warning of warnings) screen.warn(warning);
     if (screen.isJson) screen.json(addon);
   },
 });

@@ -15,6 +15,7 @@ import {
   packSqlFiles,
   type SqlFiles,
 } from '../lib/data/databases/sql-files.ts';
+import { mustBeUtf8 } from '../lib/data/databases/must-be-utf8.ts';
 import type { Context } from '../lib/line/context.ts';
 import { fileError } from '../lib/line/file-error.ts';
 import type { Pair } from '../../src/lib/text/overridden.ts';
@@ -121,6 +122,7 @@ async function uploadAndRun(
     files.push(await findSqlFiles(path, world.cwd, (line) => warnOfLostFile(context, line)));
     args.push(flag, posix.relative(dir, portablePath(path)));
   }
+  await mustBeUtf8(files.flatMap((each) => [...each.values()].map(({ path }) => path)));
   const errors: Error[] = [];
   const status = await runDatabaseClient(context, url, {
     ...client,

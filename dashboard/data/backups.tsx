@@ -110,7 +110,7 @@ export function Backups({ app, overview: { apps } }: Partial<AppProps> & Pick<Ta
 
 function groupOf(row: Row): (typeof GROUPS)[number] {
   if (!('kind' in row)) return 'Backups';
-  if (row.kind === 'point' || row.kind === 'dump') return 'Restore points';
+  if (row.kind === 'point' || (row.kind === 'dump' && row.replaced !== true)) return 'Restore points';
   return 'apps' in row || row.kind === 'trash' ? 'Trash and kept data' : 'Backups';
 }
 

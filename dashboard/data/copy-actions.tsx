@@ -89,7 +89,7 @@ export function OtherActions({ copy, apps }: Props<OtherCopyResource>): VNode {
           <p>This is a copy of {plainWords(subject)}. The file is not encrypted.</p>
         </Download>
       )}
-      {kind !== 'dump' && <Delete title={`Delete copy ${id}`} copy={copy} />}
+      {(kind !== 'dump' || copy.replaced === true) && <Delete title={`Delete copy ${id}`} copy={copy} />}
     </>
   );
 }

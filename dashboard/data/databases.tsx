@@ -14,6 +14,7 @@ import { Card } from './card.tsx';
 import { confirmationOf } from './data-names.ts';
 import { addDatabase } from './create-database.ts';
 import { Download, today } from './download.tsx';
+import { LoadDump } from './load-dump.tsx';
 import { RollBack } from './roll-back.tsx';
 import { Schedule } from './schedule.tsx';
 import { ServerCard } from './servers.tsx';
@@ -98,6 +99,7 @@ function AddonCard({ app, addon, server }: Props & { readonly server: ServerStat
           </p>
         </Download>
       )}
+      {hasDumps && app.may.restore_data && <LoadDump addon={addon} />}
       {isOwn && app.may.operate && <Destroy app={app} addon={addon} />}
     </Card>
   );

@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import { Changed } from '../parts/notice.tsx';
 import { createDatabase, provisioned } from './create-database.ts';
+import { explainLoad, NoTrash, wantsTrash } from './load-dump.tsx';
 import { WHILE_COPYING } from './limits.ts';
 import { api, toApiError } from '../lib/api.ts';
 import { offeredApps } from '../lib/offered-apps.ts';
@@ -50,11 +51,13 @@ export function WholeVolume({ copy, apps }: Props<OtherCopyResource>): VNode | n
   );
 }
 
-/** For single files, a dyno's data, or the dump in a restore point. */
+/** For single files, a dyno's data, or a dump. */
 export function PutBack({ copy, app }: { readonly copy: OtherCopyResource; readonly app: string }): VNode {
   const { id, kind, subject, summary } = copy;
-  async function run(): Promise<VNode> {
-    const { warnings = [] } = await api.post(`/kith/copies/${id}/restore`, {}, WHILE_COPYING);
+  async function run(form: FormData): Promise<VNode> {
+    const { warnings = [] } = await api
+      .post(`/kith/copies/${id}/restore`, { trash: wantsTrash(form) }, WHILE_COPYING)
+      .catch(explainLoad);
     return (
       <Changed
         warnings={warnings}
@@ -70,11 +73,12 @@ export function PutBack({ copy, app }: { readonly copy: OtherCopyResource; reado
       <b>{plainWords(summary)}</b>
       <p>
         {kind === 'dump'
-          ? `This overwrites ${plainWords(subject)}. Later changes are lost.`
+          ? `This overwrites ${plainWords(subject)}. Its present data stays in the trash for a week.`
           : copy.dyno !== undefined
             ? `This puts the data into a new volume of ${app}, where it stays. The app restarts. What its dynos have written since goes to the trash.`
             : `This puts them back into ${plainWords(subject)}. The app may stop for a moment. What it has there now stays in the trash for a week.`}
       </p>
+      {kind === 'dump' && <NoTrash />}
     </DialogButton>
   );
 }

@@ -5,9 +5,10 @@ import { ENGINE_NAMES } from '../../src/api/servers/engines.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
 import { Dialog, Opener, type Opened } from '../parts/dialog.tsx';
-import { Checkbox, Field, Select, isChecked, optionalOf, textOf } from '../parts/fields.tsx';
+import { Field, Select, optionalOf, textOf } from '../parts/fields.tsx';
 import { InputError } from '../parts/form.tsx';
 import { Notice } from '../parts/notice.tsx';
+import { explainLoad, NoTrash, wantsTrash } from './load-dump.tsx';
 import { WHILE_COPYING } from './limits.ts';
 import { formatMoment } from '../lib/format.ts';
 import { RunningRestores } from './running-restores.tsx';
@@ -31,11 +32,9 @@ function Overwrite({ copy, ...opened }: Props & Opened): VNode {
     const into = type === 'cluster' ? { app, name: textOf(form, 'volume') } : null;
     if (into?.name === '') throw new InputError('Choose an app that has a volume');
     const path = optionalOf(form, 'path');
-    const { warnings = [] } = await api.post(
-      `/kith/copies/${id}/restore`,
-      { into, path, reset: isChecked(form, 'reset') },
-      WHILE_COPYING,
-    );
+    const { warnings = [] } = await api
+      .post(`/kith/copies/${id}/restore`, { into, path, trash: wantsTrash(form) }, WHILE_COPYING)
+      .catch(explainLoad);
     return `Restored ${path === undefined ? '' : `${path} in `}${into === null ? subject : `volume ${into.name} of ${app}`}.${warnings.map((text) => ` ${text}.`).join('')}`;
   }
   return (
@@ -50,8 +49,10 @@ function Overwrite({ copy, ...opened }: Props & Opened): VNode {
     >
       <p>
         This overwrites {type === 'cluster' ? 'one volume' : plainWords(`the ${subject}`)} with data from{' '}
-        {at === null ? 'this backup' : formatMoment(at)}. Later changes are lost.
-        {type !== 'database' && ' Replaced files stay in the trash on their host for a week.'}
+        {at === null ? 'this backup' : formatMoment(at)}.
+        {type === 'database'
+          ? ' Newer tables are dropped. The present data stays in the trash for a week.'
+          : ' Later changes are lost. Replaced files stay in the trash on their host for a week.'}
       </p>
       {copy.error !== null && <Notice tone="warning" message="This backup is partial" hint={copy.error} />}
       {type === 'cluster' && <VolumeChoice app={app} onChange={setApp} />}
@@ -59,7 +60,7 @@ function Overwrite({ copy, ...opened }: Props & Opened): VNode {
         <Notice tone="warning" message="This volume holds the databases of all apps that use this server" />
       )}
       {type === 'database' ? (
-        <Checkbox label="Also drop tables that the backup lacks" name="reset" />
+        <NoTrash />
       ) : (
         <Field label="Only this file or folder" name="path" placeholder="photos/2026" isOptional />
       )}

@@ -66,6 +66,21 @@ export type ConnectionEnding = {
   readonly closes: boolean;
 };
 
+/** How to load a dump into PostgreSQL. */
+export type Load = {
+  /**
+   * Whether to drop the objects that the dump lacks. With null, a dump of Kith's drops them, and any other is refused
+   * with `confirmation_required` if it lacks a table.
+   */
+  readonly resets: boolean | null;
+  /** Kith made and kept the dump, so it may name any extension or setting. Never set it for an upload. */
+  readonly isOwnDump: boolean;
+  /** Runs once the dump is accepted, unless the database is empty. If it fails, nothing changes. */
+  readonly beforeChange?: (() => Promise<void>) | undefined;
+};
+
+export const OWN_DUMP: Load = { resets: true, isOwnDump: true };
+
 export type SsoRequest = {
   readonly uuid: AddonId;
   readonly app: string;
@@ -112,14 +127,13 @@ export interface AddonProvider {
     request: { readonly uuid: AddonId; readonly plan: string; readonly config: AddonConfig },
     signal: AbortSignal,
   ): Promise<void>;
-  /** Replaces the add-on's data. Only PostgreSQL does so atomically. */
+  /** Replaces the add-on's data. Only PostgreSQL does so atomically. @returns what was left out */
   restore?(
     config: AddonConfig,
     dump: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
-    resets?: boolean,
-    isOwnDump?: boolean,
-  ): Promise<void>;
+    load: Load,
+  ): Promise<readonly string[] | void>;
   /**
    * Exports a destroyed add-on's data for `refill`, or returns null if there is none. Revokes all access first, so that
    * no write follows the dump. If this method is absent, `deprovision` deletes the data permanently.

@@ -4,7 +4,7 @@ import type { AddonId, AppId } from '../ids.ts';
 import type { Addon } from '../ledger/addons/addon-types.ts';
 import type { ProviderManifest } from '../ledger/addons/provider-types.ts';
 import type { Sealed } from '../ledger/values.ts';
-import type { AddonService, ConnectionEnding } from './addon-provider.ts';
+import type { AddonService, ConnectionEnding, Load } from './addon-provider.ts';
 import type { OutliersResource, PostgresResource } from '../api/addons/postgres.ts';
 
 /** A provider, authenticated either by its password or by a token limited to one add-on. */
@@ -50,17 +50,13 @@ export interface Addons {
   outliers(addon: Addon, resets: boolean, signal: AbortSignal): Promise<OutliersResource>;
   connections(addon: Addon, signal: AbortSignal): Promise<ConnectionsResource>;
   endConnections(addon: Addon, ending: ConnectionEnding, signal: AbortSignal): Promise<readonly number[]>;
-  /**
-   * @param resets also drops objects that the dump lacks
-   * @param isOwnDump Kith made and kept the dump, so it may name any extension. Never set it for an upload
-   */
+  /** @returns what was left out */
   restore(
     addon: Addon,
     dump: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
-    resets?: boolean,
-    isOwnDump?: boolean,
-  ): Promise<void>;
+    load: Load,
+  ): Promise<readonly string[]>;
   /** A single sign-on URL for the add-on's dashboard, valid for a few minutes. Null if there is none. */
   ssoUrl(addon: Addon, email: string): string | null;
   /**

@@ -3,6 +3,7 @@ import type { AddonId, OpId, PeerId, BlobId, VolumeId } from '../ids.ts';
 import type { Addon } from '../ledger/addons/addon-types.ts';
 import type { BackupSchedule, BackupTarget } from '../ledger/backups/backup-types.ts';
 import type { VolumeRef } from './volumes.ts';
+import type { Load } from './addon-provider.ts';
 import type { DumpCopy, FollowingCopy, SavedCopy } from '../ledger/backups/copy-types.ts';
 import type { UndeletionResource } from '../api/data/backup.ts';
 import type { Proof } from '../ledger/backups/proof-types.ts';
@@ -102,7 +103,8 @@ export interface Backups {
   destroy(backup: StoredBackup): Promise<void>;
   /** Brings back what a backup site still keeps of deleted backups. */
   undelete(site: string): Promise<UndeletionResource>;
-  restoreDatabase(copy: SavedCopy | DumpCopy, addon: Addon, resets: boolean): Promise<void>;
+  /** @returns what was left out */
+  restoreDatabase(copy: SavedCopy | DumpCopy, addon: Addon, load: Load): Promise<readonly string[]>;
   /** Replaces all files, or only `path`. */
   restoreVolume(source: DataSource, volume: VolumeRef, path: string | null): Promise<void>;
   /** Recreates a volume whose host is dead from its newest copy. */

@@ -1,5 +1,5 @@
 import type { BlobId } from '../ids.ts';
-import type { Addon } from './addons/addon-types.ts';
+import type { Addon, ReplacedData } from './addons/addon-types.ts';
 import type { App } from './apps/app-types.ts';
 import { compareStamps } from './hlc.ts';
 import type { SlugRef } from './releases/release-types.ts';
@@ -75,6 +75,17 @@ export function dumpsInReach(app: App, now: number): readonly Addon[] {
   return [...app.addons.values()]
     .filter(({ dump }) => dump !== null && dump.stored !== null && now - dump.at < DUMP_KEPT_MS)
     .sort((a, b) => (b.dump?.at ?? 0) - (a.dump?.at ?? 0));
+}
+
+/** The data that restores have replaced in the last week. `now` is in wall ms. */
+export function replacedInReach(
+  app: App,
+  now: number,
+): readonly (ReplacedData & { readonly addon: Addon })[] {
+  if (app.hasEnded === true) return [];
+  return [...app.addons.values()].flatMap((addon) =>
+    (addon.replaced ?? []).filter(({ at }) => now - at < DUMP_KEPT_MS).map((data) => ({ ...data, addon })),
+  );
 }
 
 /** The latest uploaded slugs, released or not. */

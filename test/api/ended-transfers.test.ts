@@ -34,10 +34,11 @@ class Data extends AgentAddons {
     })();
   }
 
-  override async restore(_addon: Addon, dump: AsyncIterable<Uint8Array>): Promise<void> {
+  override async restore(_addon: Addon, dump: AsyncIterable<Uint8Array>): Promise<readonly string[]> {
     try {
       for await (const _ of dump);
       this.restored.push('all of it');
+      return [];
     } catch (error) {
       this.restored.push(error);
       throw error;

@@ -1,9 +1,11 @@
 // @module-tag postgresql
 // @module-tag python
 // @module-tag redis
+import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { OtherCopiesResource } from '../../src/api/data/other-copy-types.ts';
 import type { AddonResource } from '../../src/api/addons/addon.ts';
 import type { TokenResource } from '../../src/api/people/token.ts';
 import { PostgresProcess, query } from '../data/addons/postgres-process.ts';
@@ -105,18 +107,28 @@ test('restores a dump through another peer; a corrupt dump changes nothing', asy
   expect(await visits(cluster.peer('ash'), APP)).toBe(visitsThen);
 });
 
-test('names --reset when a partitioned table blocks a restore, and restores with it', async () => {
+test('a restore drops newer tables, and the trash undoes it', async () => {
   const [birch, url, file] = [cluster.peer('birch'), await databaseUrl(), join(cluster.dir, 'parts.dump')];
-  await query(
-    url,
-    `CREATE TABLE days (n int PRIMARY KEY) PARTITION BY RANGE (n);
-    CREATE TABLE old_days PARTITION OF days DEFAULT; INSERT INTO days VALUES (1)`,
-  );
+  const trash = async () =>
+    (await birch.call<OtherCopiesResource>('/kith/copies/others')).copies.filter(({ replaced }) => replaced);
   await birch.json(['pg:backups:download', '-a', APP, '-o', file]);
-  await query(url, 'DELETE FROM days');
+  await query(url, 'CREATE TABLE days AS SELECT 1 AS n');
   const restore = ['pg:backups:restore', file, '-a', APP, '--confirm', APP];
-  expect((await birch.tryKith(restore)).stderr).toContain('Add --reset');
-  await birch.json([...restore, '--reset']);
+  await birch.json(restore);
+  await expect(query(url, 'TABLE days')).rejects.toThrow('does not exist');
+  const [{ id } = { id: '' }, ...older] = await trash();
+  await cluster.peer('cedar').kith(['backups:restore', id, '--no-trash', '--confirm', APP]);
+  expect(await query(url, 'TABLE days')).toEqual([{ n: 1 }]);
+  await birch.kith(['backups:destroy', id, '--confirm', id]);
+  expect(await trash()).toEqual(older);
+
+  writeFileSync(file, execFileSync('pg_dump', ['--format=custom', '--table=days', url]));
+  expect((await birch.tryKith(restore)).stderr).toMatch(/"public.visits".*--keep-others/s);
+  // The app may not read this table, so its dump fails.
+  await query(url, 'DELETE FROM days; REVOKE SELECT ON visits FROM CURRENT_USER');
+  expect((await birch.tryKith([...restore, '--keep-others'])).stderr).toContain('--no-trash');
+  await birch.json([...restore, '--keep-others', '--no-trash']);
+  await query(url, 'GRANT SELECT ON visits TO CURRENT_USER');
   expect(await query(url, 'TABLE days')).toEqual([{ n: 1 }]);
   writeFileSync(file, '--\n-- PostgreSQL database dump\n');
   expect((await birch.tryKith([...restore, '--reset'])).stderr).toContain('pg_dump -Fc');

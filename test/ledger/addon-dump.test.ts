@@ -43,6 +43,24 @@ test('keeps the dump of a destroyed add-on for a week, even if its app is destro
   expect(blobsInReach(peer.view, at + DUMP_KEPT_MS).size).toBe(0);
 });
 
+test('keeps the data that each restore replaces for a week, unless it is deleted', () => {
+  const [peer] = withAddon(1);
+  const replace = (n: number, text: string | null): Command => ({
+    type: 'addon.replace',
+    ...OF,
+    copy: addonId(n),
+    stored: text === null ? null : { archive: blobId(text), bytes: 3 },
+  });
+  peer.run(replace(2, 'first'));
+  peer.run(replace(3, 'second'));
+  expect(blobsInReach(peer.view)).toEqual(new Set([blobId('first'), blobId('second')]));
+  peer.run(replace(3, null));
+  const { state, dump, replaced: [{ at } = { at: 0 }] = [] } = addonAt(peer);
+  expect([state, dump, peer.view.apps.get(appId(1))?.addons.size]).toEqual(['provisioned', null, 1]);
+  expect(blobsInReach(peer.view, at + DUMP_KEPT_MS - 1)).toEqual(new Set([blobId('first')]));
+  expect(blobsInReach(peer.view, at + DUMP_KEPT_MS).size).toBe(0);
+});
+
 test('records a fault once; a stored dump replaces it and is never overwritten', () => {
   const [peer] = withAddon(1);
   peer.run(DESTROY);

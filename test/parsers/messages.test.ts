@@ -127,7 +127,7 @@ test('rewriting a damaged PostgreSQL dump keeps its entries', () => {
   fc.assert(
     fc.property(damaged(valid), (sent) => {
       const dump = parseArchive(sent);
-      if (dump === null || dump === 'short') return;
+      if (dump?.isComplete !== true) return;
       const entries = dump.entries.map(({ name, type, create }) => ({ name, type, create }));
       expect(parseArchive(dump.edited((each) => each))).toMatchObject({ entries });
     }),

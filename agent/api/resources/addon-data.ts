@@ -3,7 +3,7 @@ import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { Addon } from '../../../src/ledger/addons/addon-types.ts';
 import { nextAddonStep } from '../../../src/ledger/addons/addon-work.ts';
 import { closedBy, recoverCommand } from '../../../src/ledger/volumes/recovery.ts';
-import { addonDataEndpoints } from '../../../src/api/endpoints/addon-data.ts';
+import { addonDataEndpoints, loadQuery } from '../../../src/api/endpoints/addon-data.ts';
 import type { Permission } from '../../../src/rights.ts';
 import type { AddonResource } from '../../../src/api/addons/addon.ts';
 import type { ConnectionsResource, EndedConnectionsResource } from '../../../src/api/addons/connection.ts';
@@ -16,6 +16,9 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { withUpload } from '../read-upload.ts';
 import { mustAddon, mustBeAllowedAddon, seenAddon, shown } from './addons.ts';
+import { trashReplaced } from './trash-replaced.ts';
+import { parseParams } from '../../../src/api/parse-params.ts';
+import type { Warned } from '../../../src/api/data/volume.ts';
 import { inView } from './in-view.ts';
 import type { RedisResource } from '../../../src/api/addons/redis.ts';
 import type { OutliersResource, PostgresResource } from '../../../src/api/addons/postgres.ts';
@@ -26,7 +29,7 @@ export const addonDataRoutes = [
   route(addonDataEndpoints.setRedis, (request, body) => setPolicy(request, body.maxmemory_policy)),
   route(addonDataEndpoints.separate, separate),
   route(addonDataEndpoints.dump, dump),
-  route(addonDataEndpoints.restore, (request) => restore(request, false)),
+  route(addonDataEndpoints.restore, (request) => restore(request, null)),
   route(addonDataEndpoints.replace, (request) => restore(request, true)),
   route(addonDataEndpoints.counts, counts),
   route(addonDataEndpoints.connections, connections),
@@ -131,15 +134,18 @@ async function kill(request: ApiRequest, ending: ConnectionEnding): Promise<Repl
   );
 }
 
-async function restore(request: ApiRequest, resets: boolean): Promise<Reply<AddonResource>> {
+async function restore(request: ApiRequest, always: true | null): Promise<Reply<AddonResource & Warned>> {
   const { api } = request;
   const addon = ownAddon(request, 'operate');
+  const { reset = null, trash } = parseParams(loadQuery, request.query());
   using watch = api.openStreams.watch(request.grant('operate', addon.app));
   const signal = request.signal(watch.signal);
-  const load = (body: Readable): Promise<void> =>
-    api.addons.restore(addon, untimed(request, body), signal, resets).finally(() => body.destroy());
-  await withUpload(request, watch.signal, load, SILENCE_MS);
-  return ok(shown(request, addon));
+  const beforeChange = trash ? () => trashReplaced(request, addon, signal) : undefined;
+  const how = { resets: always ?? reset, isOwnDump: false, beforeChange };
+  const load = (body: Readable): Promise<readonly string[]> =>
+    api.addons.restore(addon, untimed(request, body), signal, how).finally(() => body.destroy());
+  const warnings = await withUpload(request, watch.signal, load, SILENCE_MS);
+  return ok({ ...shown(request, addon), ...(warnings.length > 0 && { warnings }) });
 }
 
 /** The idle timeout runs only while the client is awaited, because the restore may take a long time. */

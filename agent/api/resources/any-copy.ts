@@ -2,7 +2,7 @@
 import { mayView } from '../../../src/api/access.ts';
 import { isStuck } from '../../../src/api/addons/addon-trash.ts';
 import { type BackupResource, backupResource } from '../../../src/api/data/backup.ts';
-import { visiblePoints } from '../../../src/api/data/copy-access.ts';
+import { visiblePoints, visibleReplaced } from '../../../src/api/data/copy-access.ts';
 import { copyResource, type CopyResource, ownerOfCopy, undeletableCopy } from '../../../src/api/data/copy.ts';
 import { destroyedResource, otherCopyResource, stuckResource } from '../../../src/api/data/other-copy.ts';
 import type { OtherCopiesResource, OtherCopyResource } from '../../../src/api/data/other-copy-types.ts';
@@ -60,8 +60,8 @@ async function listOthers(request: ApiRequest): Promise<OtherCopiesResource> {
     mayView(caller, app) ? [...app.addons.values()] : [],
   );
   const copies = [
-    ...[...visiblePoints(view, caller), ...disks.copies].map((copy) =>
-      otherCopyResource(view, present, copy),
+    ...[...visiblePoints(view, caller), ...visibleReplaced(view, caller, present.now), ...disks.copies].map(
+      (copy) => otherCopyResource(view, present, copy),
     ),
     ...trash.map((entry) => destroyedResource(entry, disks.copies, present.now)),
     ...addons.filter(isStuck).map((addon) => stuckResource(view, addon)),
@@ -76,6 +76,7 @@ async function mustFind(request: ApiRequest): Promise<Copy> {
   return (
     findCopy(request, id) ??
     visiblePoints(request.view(), request.caller).find((copy) => copy.id === id) ??
+    visibleReplaced(request.view(), request.caller, Date.now()).find((copy) => copy.id === id) ??
     (await visibleDiskCopies(request, id)).copies[0] ??
     mustFindCopy(request, id)
   );
@@ -111,6 +112,11 @@ async function destroy(request: ApiRequest, copy: Copy): Promise<unknown> {
     return recordDeletion(request.api, request.command({ type: 'point.forget', id: copy.id }), dumps);
   }
   if (copy.kind === 'trash') return discardDump(request, copy.addon);
+  if (copy.kind === 'dump' && copy.point === null) {
+    const { app, id: addon } = copy.addon;
+    const written = request.command({ type: 'addon.replace', app, addon, copy: copy.replaced, stored: null });
+    return recordDeletion(request.api, written, [copy.blob]);
+  }
   if (copy.kind === 'dump')
     throw new PlatformError(
       'invalid_params',

@@ -20,6 +20,7 @@ import { type ApiRequest, ok } from '../api.ts';
 import { downloadOnceReadable } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { trashReplaced } from './trash-replaced.ts';
 import { ownAddon } from './addon-data.ts';
 import { mustBePostgresql, seesBackupsOf } from './backup-schedules.ts';
 import { lastHeir } from '../../../src/ledger/apps/trash/heirs.ts';
@@ -46,7 +47,7 @@ const partShape = z.object({
 export async function restoreCopy(
   request: ApiRequest,
   copy: DataCopy,
-  { into, path = null, reset = false }: Restore,
+  { into, path = null, reset = true, trash = true }: Restore,
 ): Promise<readonly string[]> {
   const { api, caller } = request;
   const view = request.view();
@@ -59,11 +60,16 @@ export async function restoreCopy(
     const addon = mustBePostgresql(request, app, place.name);
     if ('addon' in copy && copy.addon.service !== ownAddon(request, 'operate', addon).service)
       throw unsuitableCopy(view, copy, 'Cannot load it into PostgreSQL');
-    await api.backups.restoreDatabase(copy, addon, reset);
+    const beforeChange = trash ? () => trashReplaced(request, addon, api.closing) : undefined;
+    const warnings = await api.backups.restoreDatabase(copy, addon, {
+      resets: reset,
+      isOwnDump: true,
+      beforeChange,
+    });
     const lost = lostSource(view, addon);
     if (lost !== null)
       await request.command({ type: 'addon.discard', app: lost.app, addon: lost.id, isReplaced: true });
-    return [];
+    return warnings;
   }
   const volume = mustFindVolume(app, place.name);
   if (copy.kind === 'live' && copy.volume === volume.id)

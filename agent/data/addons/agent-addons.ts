@@ -19,6 +19,7 @@ import type {
   BuiltInProvider,
   ProviderSettings,
   ConnectionEnding,
+  Load,
 } from '../../../src/interfaces/addon-provider.ts';
 import type { Addons, ProviderCaller, ProviderTokens as Tokens } from '../../../src/interfaces/addons.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
@@ -178,13 +179,12 @@ export class AgentAddons implements Addons {
     addon: Addon,
     dump: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
-    resets?: boolean,
-    isOwnDump?: boolean,
-  ): Promise<void> {
+    load: Load,
+  ): Promise<readonly string[]> {
     const provider = this.providerOf(addon.service);
     if (provider.restore === undefined) return refuseDump(addon);
     using _ = this.#beginJob(addon);
-    await provider.restore(this.configOf(addon), dump, signal, resets, isOwnDump);
+    return (await provider.restore(this.configOf(addon), dump, signal, load)) ?? [];
   }
 
   /** Makes the add-on's credentials work on a server that was restored from a backup. */

@@ -51,6 +51,7 @@ import { readRestoreRecord } from './cluster/restore-record.ts';
 import { dropLeftovers } from './temporary-blob.ts';
 import { freeSpace } from './restic/upkeep.ts';
 import { dispatchBackup, watchSchedule } from './dispatch-backup.ts';
+import type { Load } from '../../../src/interfaces/addon-provider.ts';
 import type { DumpCopy, SavedCopy } from '../../../src/ledger/backups/copy-types.ts';
 import { downloadCopy } from './copies/download-copy.ts';
 import { findSource, packedMirror } from './copies/read-copy.ts';
@@ -180,9 +181,9 @@ export class AgentBackups implements Backups {
     return undeleteBackups(this.#parts, site);
   }
 
-  async restoreDatabase(copy: SavedCopy | DumpCopy, addon: Addon, resets: boolean): Promise<void> {
+  async restoreDatabase(copy: SavedCopy | DumpCopy, addon: Addon, load: Load): Promise<readonly string[]> {
     const server = closedBy(this.#parts.localPeer.view(), addon.id);
-    if (server === undefined) return restoreDatabaseBackup(this.#parts, copy, addon, resets);
+    if (server === undefined) return restoreDatabaseBackup(this.#parts, copy, addon, load);
     // The backup replaces the planned one, which a later repeat would otherwise load over it.
     const { app, volume } = server;
     await this.recover({
@@ -192,6 +193,7 @@ export class AgentBackups implements Backups {
       backup: copy.id,
       into: addon.id,
     });
+    return [];
   }
 
   restoreVolume(source: DataSource, ref: VolumeRef, path: string | null): Promise<void> {

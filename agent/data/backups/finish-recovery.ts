@@ -15,7 +15,7 @@ import {
   databaseBackups,
   keeperOfBackup,
 } from '../../../src/ledger/backups/stored-backups.ts';
-import { resetIfSupported } from '../../../src/data/databases/postgres-reset-support.ts';
+import { OWN_DUMP } from '../../../src/interfaces/addon-provider.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
 import type { FoundSpan } from '../../../src/interfaces/history.ts';
@@ -175,10 +175,7 @@ async function load(parts: BackupParts, addon: Addon, { id }: UsedBackup): Promi
   await using dump = await spool(parts, readUnsealed(parts, backup));
   const closed = parts.addons.withOtherPassword(addon);
   await revive(parts, closed);
-  // The older files may have tables that were dropped before the dump.
-  await resetIfSupported((resets) =>
-    parts.addons.restore(closed, dump.read(), backupDeadline(parts), resets, true),
-  );
+  await parts.addons.restore(closed, dump.read(), backupDeadline(parts), OWN_DUMP);
 }
 
 async function record(

@@ -8,7 +8,7 @@ import {
   databaseBackups,
   keeperOfBackup,
 } from '../../../src/ledger/backups/stored-backups.ts';
-import { isCuredByReset, RESET_HINT } from '../../../src/data/databases/postgres-reset-hint.ts';
+import type { Load } from '../../../src/interfaces/addon-provider.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
 import type { Addon } from '../../../src/ledger/addons/addon-types.ts';
@@ -70,16 +70,11 @@ export async function restoreDatabaseBackup(
   parts: BackupParts,
   copy: SavedCopy | DumpCopy,
   addon: Addon,
-  resets: boolean,
-): Promise<void> {
+  load: Load,
+): Promise<readonly string[]> {
   await using dump = await spool(parts, readCopy(parts, copy, null));
   await parts.addons.revive(addon, backupDeadline(parts));
-  await parts.addons
-    .restore(addon, dump.read(), backupDeadline(parts), resets, true)
-    .catch((cause: unknown) => {
-      if (resets || !isCuredByReset(cause)) throw cause;
-      throw new PlatformError('conflict', cause.message, { hint: RESET_HINT, cause });
-    });
+  return await parts.addons.restore(addon, dump.read(), backupDeadline(parts), load);
 }
 
 export function usedDump(dump: StoredBackup | undefined): UsedBackup | null {

@@ -4,6 +4,7 @@ import { mustFindApp } from '../../../src/api/app.ts';
 import { mustFindBackup } from '../../../src/api/data/volume-backup.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AppId, VolumeId } from '../../../src/ids.ts';
+import { OWN_DUMP } from '../../../src/interfaces/addon-provider.ts';
 import type { Addons } from '../../../src/interfaces/addons.ts';
 import type { Backups } from '../../../src/interfaces/backups.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
@@ -126,7 +127,7 @@ export async function restoreData(work: PointWork, app: App): Promise<void> {
     const within = AbortSignal.any([signal, AbortSignal.timeout(DATABASE_MS)]);
     const content = await dumps.open(dump, within);
     await mustOwn(work);
-    await addons.restore(addon, content, within, true, true);
+    await addons.restore(addon, content, within, OWN_DUMP);
   }
   for (const { volume, backup, run } of point?.volumes ?? []) {
     if (job.only?.includes(volume) === false) continue;

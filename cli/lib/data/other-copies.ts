@@ -2,6 +2,7 @@
 import type { OtherCopiesResource, OtherCopyResource } from '../../../src/api/data/other-copy-types.ts';
 import type { Client } from '../api/client.ts';
 import { orAbsent } from '../api/or-absent.ts';
+import { loadFields, type LoadFlags } from './databases/load-flags.ts';
 import { openKept } from './databases/open-kept.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
 import { confirm } from '../line/confirm.ts';
@@ -16,9 +17,7 @@ import type { VolumeResource } from '../../../src/api/data/volume.ts';
 import { noteNewVolumes } from './keep-data.ts';
 
 type Option = 'into' | 'path' | 'app' | 'as' | 'database';
-export type RestoreFlags = Readonly<Record<Option | 'confirm', string | undefined>> & {
-  readonly reset: boolean;
-};
+export type RestoreFlags = Readonly<Record<Option | 'confirm', string | undefined>> & LoadFlags;
 
 export const TOO_OLD =
   'This agent is too old to list restore points, trashed files and kept data here. See `kith help upgrade`';
@@ -116,7 +115,7 @@ async function overwrite(
 ): Promise<void> {
   const { id, created_at: at } = copy;
   const paths = copy.dyno === undefined ? copy.paths : null;
-  const { path, reset } = flags;
+  const { path } = flags;
   const into = flags.into === undefined ? null : parseAppAndName('--into', flags.into);
   const { app, name } = into ?? { app: copy.apps[0]?.name ?? id, name: copy.name ?? id };
   const part =
@@ -133,7 +132,11 @@ async function overwrite(
     screen.note('It is not mounted yet. See `kith help volumes:mount`');
   }
   const { warnings = [] } = await screen.progress(`Restoring ${what}`, () =>
-    api.post(`/kith/copies/${id}/restore`, { into, reset, path }, { timeoutMs: COPY_MS }),
+    api.post(
+      `/kith/copies/${id}/restore`,
+      { into, path, ...(copy.kind === 'dump' && loadFields(flags)) },
+      { timeoutMs: COPY_MS },
+    ),
   );
   for (const warning of warnings) screen.warn(warning);
   if (screen.isJson) screen.json(copy);

@@ -5,7 +5,7 @@ import type { View } from '../../ledger/view.ts';
 import { authorize, type Caller, mustBeAllowed, mustBeInScope, seesAllApps, mayView } from '../access.ts';
 import { ownerOfCopy } from './copy.ts';
 import { backupEndpoints } from '../endpoints/backups.ts';
-import { dumpsOf, pointCopies } from '../../ledger/backups/point-copies.ts';
+import { dumpsOf, pointCopies, replacedCopies } from '../../ledger/backups/point-copies.ts';
 
 export function visibleCopies(view: View, present: Present, caller: Caller): readonly RecordedCopy[] {
   return copiesOf(view, null, present).filter((copy) => {
@@ -19,6 +19,12 @@ export function visiblePoints(view: View, caller: Caller): readonly (PointCopy |
   return pointCopies(view)
     .map((copy) => ({ ...copy, shares: copy.shares.filter(({ app }) => mayView(caller, app)) }))
     .flatMap((copy) => (copy.shares.length === 0 ? [] : [copy, ...dumpsOf(copy)]));
+}
+
+export function visibleReplaced(view: View, caller: Caller, now: number): readonly DumpCopy[] {
+  return [...view.apps.values()].flatMap((app) =>
+    !app.destroyed && mayView(caller, app) ? replacedCopies(app, now) : [],
+  );
 }
 
 /** Scheduled backups are for admins, except those that the policy makes of an existing app's volume. */

@@ -24,6 +24,8 @@ export type OtherCopyResource = {
   readonly paths: readonly string[] | null;
   /** Set for the data that this dyno had outside its volumes. A restore creates volumes for it, and mounts them. */
   readonly dyno?: string;
+  /** Set for a dump that is in the trash because a restore has replaced its data. */
+  readonly replaced?: boolean;
   /** Set for the files of a database server, which can be loaded into a new add-on. */
   readonly engine: Engine | null;
 };

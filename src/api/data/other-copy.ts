@@ -49,7 +49,8 @@ export function otherCopyResource(
     ...aboutAddon(view, addon),
     id,
     kind,
-    summary: `Database in restore point ${point}`,
+    summary: point === null ? 'Database before a restore' : `Database in restore point ${point}`,
+    ...(point === null && { replaced: true }),
     bytes,
     created_at: isoTime(at),
   };

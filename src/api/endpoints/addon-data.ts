@@ -3,6 +3,7 @@ import { del, get, json, patch, post, put } from '../endpoint.ts';
 import type { AddonResource } from '../addons/addon.ts';
 import type { ConnectionsResource, EndedConnectionsResource } from '../addons/connection.ts';
 import type { Counts } from '../../data/databases/data-counts.ts';
+import type { Warned } from '../data/volume.ts';
 import type { RedisResource } from '../addons/redis.ts';
 import type { OutliersResource, PostgresResource } from '../addons/postgres.ts';
 
@@ -13,6 +14,9 @@ const kill = z.object({
     .max(2 ** 31 - 1),
   force: z.boolean().nullish(),
 });
+
+/** The query of `restore` and `replace`, for PostgreSQL. Without `reset`, the dump decides: see `Load`. */
+export const loadQuery = z.object({ reset: z.stringbool().optional(), trash: z.stringbool().default(true) });
 
 /** Kith extensions for the add-ons of built-in providers. */
 export const addonDataEndpoints = {
@@ -91,12 +95,12 @@ export const addonDataEndpoints = {
     title: 'Empty an add-on and load a dump',
     needs: 'user',
     isProtected: true,
-    result: json<AddonResource>(),
+    result: json<AddonResource & Warned>(),
   }),
   restore: put('/kith/addons/:addon/dump', {
     title: "Replace an add-on's data with a dump",
     needs: 'user',
     isProtected: true,
-    result: json<AddonResource>(),
+    result: json<AddonResource & Warned>(),
   }),
 };

@@ -63,7 +63,10 @@ const schedule = z.object({
 });
 const restore = z.object({
   into: z.object({ app: label(200), name: label(300) }).nullish(),
+  /** With false, a database keeps the tables that the backup lacks. */
   reset: z.boolean().optional(),
+  /** With false, a database's present data is not saved first. */
+  trash: z.boolean().optional(),
 });
 /** A file or folder below a volume's root. The result has no empty, `.` or `..` parts. */
 export const volumePathShape = z

@@ -6,10 +6,14 @@
 
 /** Texts are Latin-1, which preserves the bytes of any encoding. */
 export type DumpEntry = {
+  readonly id: number;
+  /** The ids of the entries that it depends on. */
+  readonly needs: readonly number[];
   /** `TABLE`, `EXTENSION`, `COMMENT`, … */
   readonly type: string;
   readonly name: string;
   readonly schema: string;
+  readonly owner: string;
   readonly create: string;
   readonly drop: string;
 };
@@ -17,10 +21,14 @@ export type DumpEntry = {
 /** Changes an entry's type or SQL. Null leaves the entry out. */
 export type EditEntry = (entry: DumpEntry) => Pick<DumpEntry, 'type' | 'create' | 'drop'> | null;
 
+export type NewEntry = Pick<DumpEntry, 'type' | 'create'>;
+
 export type DumpContents = {
   readonly entries: readonly DumpEntry[];
-  /** Returns the replacement for all bytes that were parsed. */
-  edited(edit: EditEntry): Buffer;
+  /** False if more entries follow, which stay as they are. */
+  readonly isComplete: boolean;
+  /** Returns the replacement for all bytes that were given. `added` follow the known entries. */
+  edited(edit: EditEntry, added?: readonly NewEntry[]): Buffer;
 };
 
 /** With the bytes around its type and SQL. */
@@ -34,16 +42,28 @@ const LAYOUT = Buffer.from([4, 8, 1]);
 const INT_BYTES = 5;
 const OFFSET_BYTES = 9;
 const DATE_BYTES = 7 * INT_BYTES;
+const POST_DATA = 4;
+const NO_DATA = 3;
 
-/** @returns `short` if `head` ends within the table of contents, and null for an unknown format */
-export function parseArchive(head: Buffer): DumpContents | 'short' | null {
+/** @returns null for an unknown format, or if `head` ends within the header */
+export function parseArchive(head: Buffer): DumpContents | null {
   const minor = head[6] ?? 0;
   const isCustom = head.toString('latin1', 0, 6) === 'PGDMP\x01' && head.subarray(8, 11).equals(LAYOUT);
   if (!isCustom || minor < MINOR.min || minor > MINOR.max) return null;
+  return unlessShort(() => readContents(new Reader(head), minor));
+}
+
+/** An entry's text for users, or to compare it with the server's. */
+export function readable(text: string): string {
+  const decoded = Buffer.from(text, 'latin1').toString();
+  return decoded.includes('\uFFFD') ? text : decoded;
+}
+
+function unlessShort<T>(read: () => T): T | null {
   try {
-    return readContents(new Reader(head), minor);
+    return read();
   } catch (error) {
-    if (error instanceof RangeError) return 'short';
+    if (error instanceof RangeError) return null;
     throw error;
   }
 }
@@ -56,31 +76,33 @@ function readContents(reader: Reader, minor: number): DumpContents {
   const count = reader.int();
   reader.cut();
   const entries: StoredEntry[] = [];
-  while (entries.length < count) entries.push(readEntry(reader, minor));
+  let rest = reader.rest();
+  while (entries.length < count) {
+    const entry = unlessShort(() => readEntry(reader, minor));
+    if (entry === null) break;
+    entries.push(entry);
+    rest = reader.rest();
+  }
   return {
     entries,
-    edited(edit) {
+    isComplete: entries.length >= count,
+    edited(edit, added = []) {
       const kept = entries.flatMap((entry) => {
         const sql = edit(entry);
         if (sql === null) return [];
-        return [
-          Buffer.concat([
-            entry.before,
-            encodeText(sql.type),
-            entry.section,
-            encodeText(sql.create),
-            encodeText(sql.drop),
-            entry.after,
-          ]),
-        ];
+        const texts = [encodeText(sql.create), encodeText(sql.drop)];
+        return Buffer.concat([entry.before, encodeText(sql.type), entry.section, ...texts, entry.after]);
       });
-      return Buffer.concat([header, encodeInt(kept.length), ...kept, reader.rest()]);
+      // A new id could be that of an unread entry. The first one names the encoding, so nothing depends on it.
+      const all = [...kept, ...added.map((entry) => encodeEntry(entry, entries[0]?.id ?? 1, minor))];
+      return Buffer.concat([header, encodeInt(count - entries.length + all.length), ...all, rest]);
     },
   };
 }
 
 function readEntry(reader: Reader, minor: number): StoredEntry {
-  reader.bytes(2 * INT_BYTES); // its id, and whether it has data
+  const id = reader.int();
+  reader.int(); // whether it has data
   const [_catalog, _oid, name = ''] = reader.texts(3);
   const before = reader.cut();
   const type = reader.text() ?? '';
@@ -90,10 +112,24 @@ function readEntry(reader: Reader, minor: number): StoredEntry {
   const [_copy, schema = '', _tablespace] = reader.texts(3);
   if (minor >= 14) reader.text(); // access method
   if (minor >= 16) reader.int(); // kind of relation
-  reader.texts(2); // owner, and whether it has oids
-  while (reader.text() !== null); // dependencies
+  const [owner = '', _hasOids] = reader.texts(2);
+  const needs: number[] = [];
+  for (let need = reader.text(); need !== null; need = reader.text()) needs.push(Number(need));
   reader.bytes(OFFSET_BYTES);
-  return { type, name, schema, create, drop, before, section, after: reader.cut() };
+  return { id, needs, type, name, schema, owner, create, drop, before, section, after: reader.cut() };
+}
+
+/** Writes the fields in the order of `readEntry`. */
+function encodeEntry({ type, create }: NewEntry, id: number, minor: number): Buffer {
+  return Buffer.concat([
+    ...[id, 0].map(encodeInt),
+    ...['0', '0', 'kith', type].map(encodeText),
+    encodeInt(POST_DATA),
+    ...[create, '', '', '', '', ...(minor >= 14 ? [''] : [])].map(encodeText),
+    ...(minor >= 16 ? [encodeInt(0)] : []),
+    ...['kith', 'false', ''].map(encodeText),
+    Buffer.alloc(OFFSET_BYTES).fill(NO_DATA, 0, 1),
+  ]);
 }
 
 function encodeInt(value: number): Buffer {

@@ -17,6 +17,19 @@ const SCRIPT_ENTRY = /^-- Name: (.{1,63}); Type: (SCHEMA|EXTENSION); .*\n--\n\n(
 /** Schemas and extensions come first. Later text, such as a row, may only look like them. */
 const LATER_ENTRY = /^-- (?:Data for )?Name: .*; Type: (?!SCHEMA;|EXTENSION;|COMMENT;|COLLATION;)/m;
 
+/** An entry without SQL, which `pg_restore` neither lists nor runs. */
+const OWN_MARK = 'WHOLE DATABASE';
+
+/** Marks a dump of a whole database, so that Kith knows the file again after a download. */
+export function markedAsOwn({ contents, head, tail }: OpenDump): AsyncIterable<Uint8Array> {
+  return joined(contents?.edited((entry) => entry, [{ type: OWN_MARK, create: '' }]) ?? head, tail);
+}
+
+/** Anyone can forge the mark, so it must grant no rights. */
+export function isMarkedAsOwn(entries: readonly DumpEntry[]): boolean {
+  return entries.some(({ type }) => type === OWN_MARK);
+}
+
 /** Reads enough of an archive or script to know what it creates. */
 export async function openDump(
   dump: AsyncIterable<Uint8Array>,
@@ -25,8 +38,8 @@ export async function openDump(
   const { head, tail } = await peek(dump, bytes);
   const isScript = head.toString('latin1', 0, SCRIPT_START.length) === SCRIPT_START;
   const contents = isScript ? parseScript(head) : parseArchive(head);
-  if (contents !== 'short') return { contents, head, tail };
-  if (head.length < bytes || bytes >= HEAD_BYTES.max) return { contents: null, head, tail };
+  if (contents?.isComplete !== false || head.length < bytes || bytes >= HEAD_BYTES.max)
+    return { contents, head, tail };
   return openDump(joined(head, tail), 2 * bytes);
 }
 
@@ -34,19 +47,20 @@ export async function openDump(
 function parseScript(head: Buffer): DumpContents {
   const [start = ''] = head.toString('latin1').split(LATER_ENTRY, 1);
   const [, create = ''] = new RegExp(`^${SCRIPT_START}${SOURCE_COMMENT}(.*)`).exec(start) ?? [];
-  const database = { type: 'DATABASE', name: '', schema: '', create, drop: '' };
+  const database = scriptEntry(['', '', 'DATABASE', create]);
   return {
     entries: [database, ...start.matchAll(SCRIPT_ENTRY).map(scriptEntry)],
+    isComplete: true,
     edited(edit) {
-      const text = start.replace(
-        SCRIPT_ENTRY,
-        (...match: string[]) => edit(scriptEntry(match))?.create ?? '',
-      );
+      // The server would accept any byte: see `encodingOf` in postgres-load.ts.
+      const text = start
+        .replace(/^(SET client_encoding = )'SQL_ASCII';$/m, "$1'UTF8';")
+        .replace(SCRIPT_ENTRY, (...match: string[]) => edit(scriptEntry(match))?.create ?? '');
       return Buffer.concat([Buffer.from(text, 'latin1'), head.subarray(start.length)]);
     },
   };
 }
 
 function scriptEntry([, name = '', type = '', create = '']: readonly string[]): DumpEntry {
-  return { type, name, schema: '', create, drop: '' };
+  return { id: 0, needs: [], type, name, schema: '', owner: '', create, drop: '' };
 }

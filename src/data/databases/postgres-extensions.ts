@@ -1,5 +1,6 @@
 import { PlatformError } from '../../errors.ts';
 import type { DumpEntry, EditEntry } from './postgres-archive.ts';
+import { literal, unquoted } from './postgres-settings.ts';
 
 /**
  * Extensions that need a superuser, but that any app may have: they reach no other database, file or server.
@@ -47,7 +48,6 @@ export type ExtensionPlan = {
 
 /** Heroku adds it to databases by itself, and it holds no data. */
 const DISPENSABLE = 'pg_stat_statements';
-const HEROKU_SCHEMA = '_heroku';
 
 /** Decides how the database's owner gets each extension of a dump. @throws PlatformError if one is missing or forbidden */
 export function planExtensions(
@@ -79,7 +79,6 @@ export function planExtensions(
   const keptSchemas = new Set(keepsAll ? extensions.map(schemaOf) : []);
   const edit: EditEntry = (entry) => {
     const { type, name, create, drop } = entry;
-    if (isHerokus(entry) || (type === 'COMMENT' && name.startsWith('EXTENSION '))) return null;
     if (
       type === 'COMMENT' &&
       name.startsWith('SCHEMA ') &&
@@ -107,22 +106,8 @@ export function planExtensions(
 const DELETE_CUSTOM_SYSTEMS = `DO $$ BEGIN EXECUTE (SELECT format('DELETE FROM %s %s', extconfig[1]::regclass, extcondition[1])
   FROM pg_extension WHERE extname = 'postgis'); END $$;\n`;
 
-/** Heroku watches extensions with event triggers, which only a superuser can create. */
-function isHerokus({ type, name, schema, create }: DumpEntry): boolean {
-  if (type === 'EVENT TRIGGER') return create.replaceAll('"', '').includes(` ${HEROKU_SCHEMA}.`);
-  return (type === 'SCHEMA' ? name : schema) === HEROKU_SCHEMA;
-}
-
 function schemaOf({ create }: DumpEntry): string {
   return unquoted(/ WITH SCHEMA (.{1,128});$/m.exec(create)?.[1] ?? 'public');
-}
-
-function unquoted(name: string): string {
-  return name.startsWith('"') ? name.slice(1, -1).replaceAll('""', '"') : name;
-}
-
-function literal(text: string): string {
-  return `E'${text.replaceAll(/['\\]/g, '$&$&')}'`;
 }
 
 function notInstalled(name: string): PlatformError {

@@ -7,6 +7,7 @@ import {
   dumpsInReach,
   latestSlugs,
   pointDumps,
+  replacedInReach,
   slugsInReach,
   uploadsInReach,
 } from '../../ledger/reach.ts';
@@ -86,14 +87,17 @@ export function successorsOf(view: View, since = 0): ReadonlyMap<BlobId, BlobId>
   return successors;
 }
 
-/** Unexpired dumps of the app's destroyed add-ons, plus dumps of any age that new add-ons are or may be restored from. */
+/** Unexpired dumps of the app's destroyed or restored add-ons, plus dumps of any age that new add-ons are or may be restored from. */
 function dumps(view: View, app: App, now: number): readonly BlobId[] {
   const sources = [...app.addons.values()].flatMap((addon) => {
     const isUnfilled = addon.isHeir === true && !wasReady(addon) && isInTrash(app, now);
     const from = addon.state === 'provisioning' || isUnfilled ? addon.from : null;
     return (from && findAddonById(view, from)) ?? [];
   });
-  return [...dumpsInReach(app, now), ...sources].flatMap(({ dump }) => dump?.stored?.archive ?? []);
+  return [
+    ...[...dumpsInReach(app, now), ...sources].flatMap(({ dump }) => dump?.stored?.archive ?? []),
+    ...replacedInReach(app, now).map(({ archive }) => archive),
+  ];
 }
 
 /** Includes the images that built it. A site that lacks any file of a staged slug has to ask its office again. */

@@ -12,7 +12,7 @@ import {
   settleAddon,
 } from './decide-addon.ts';
 import { addAttachment, removeAttachment, syncAttachments } from './decide-attachment.ts';
-import { discardDump, storeDump } from './decide-dump.ts';
+import { discardDump, storeDump, storeReplaced } from './decide-dump.ts';
 import { removeProvider, setProvider } from './decide-provider.ts';
 import { advanceRotation, askRotation } from './decide-rotation.ts';
 import { applyAddon } from './fold-addon.ts';
@@ -62,6 +62,7 @@ export const addonArea: Area<AddonBody | ProviderBody, AddonCommand | ProviderCo
     'addon.destroy': { home: atApp, decide: destroyAddon },
     // Concurrent writes are harmless here, and a home peer on an older version would not know these commands.
     'addon.dump': { home: anywhere, decide: storeDump },
+    'addon.replace': { home: anywhere, decide: storeReplaced },
     'addon.discard': { home: anywhere, decide: discardDump },
     'attachment.add': { home: atApp, decide: addAttachment },
     'attachment.remove': { home: atApp, decide: removeAttachment },

@@ -69,5 +69,6 @@ export const addonBodies: BodySchemas<AddonBody> = {
     stored: z.object({ archive: blob, bytes: count }).nullable(),
     fault: message,
     isLost: z.boolean().exactOptional(),
+    replaced: addon.exactOptional(),
   }),
 };

@@ -34,6 +34,9 @@ export type AddonSettlement = {
 /** The data of a destroyed add-on, in a file that its provider can restore. */
 export type StoredDump = { readonly archive: BlobId; readonly bytes: number };
 
+/** `at` is in wall ms. */
+export type ReplacedData = StoredDump & { readonly id: AddonId; readonly at: number };
+
 /** Add-on ops. `app` owns the add-on, and that app's home peer writes them. */
 export type AddonBody =
   /** Requests an add-on. The peer with the add-on's duty contacts the provider. */
@@ -112,6 +115,11 @@ export type AddonBody =
       readonly fault: string | null;
       /** True if the data was discarded, and false once a backup has replaced it. */
       readonly isLost?: boolean;
+      /**
+       * Makes this the dump of a live add-on from before a restore. `addon` is then the id of the copy. No add-on has that
+       * id, so an older agent ignores the op.
+       */
+      readonly replaced?: AddonId;
     };
 
 /** Key names for sealing the add-on values that are not config vars. */
@@ -182,6 +190,14 @@ export type AddonCommand =
       readonly addon: AddonId;
       readonly stored: StoredDump | null;
       readonly fault: string | null;
+    }
+  /** Records the data that a restore replaces, or with null deletes that copy. */
+  | {
+      readonly type: 'addon.replace';
+      readonly app: AppId;
+      readonly addon: AddonId;
+      readonly copy: AddonId;
+      readonly stored: StoredDump | null;
     }
   /** Discards a destroyed add-on's data: drops its dump, or gives up on a dump that keeps failing. */
   | {
@@ -262,6 +278,8 @@ export type Addon = {
     readonly isLost?: boolean;
     readonly at: number;
   };
+  /** Its data from before each restore, of any age. */
+  readonly replaced?: readonly ReplacedData[];
   /** The add-on whose dump is restored into this one. */
   readonly from: AddonId | null;
   /** It takes over the name and attachments of a restored app's database: see `src/ledger/apps/trash/heirs.ts`. */

@@ -26,6 +26,20 @@ export function storeDump(fold: Fold, command: CommandOf<'addon.dump'>): readonl
   return [{ parents: headsOf(registers.dump), body }];
 }
 
+export function storeReplaced(fold: Fold, command: CommandOf<'addon.replace'>): readonly OpDraft[] {
+  const { app, state, addon } = mustAddon(fold, command.app, command.addon);
+  const { copy, stored } = command;
+  const body = {
+    kind: 'addon.dump',
+    app: app.id,
+    addon: copy,
+    stored,
+    fault: null,
+    replaced: addon.id,
+  } as const;
+  return [{ parents: headsOf(state.addons.get(copy)?.dump ?? []), body }];
+}
+
 export function discardDump(fold: Fold, command: CommandOf<'addon.discard'>): readonly OpDraft[] {
   const { app, registers, addon } = mustAddon(fold, command.app, command.addon);
   if (!isGoing(addon)) {

@@ -6,10 +6,22 @@ import { compareStamps } from '../hlc.ts';
 import type { FoldOp, OpOf } from '../fold-op.ts';
 import type { Sealed } from '../values.ts';
 import { writtenBy, type Register, type Write } from '../register.ts';
-import type { Addon, AddonBody, AddonSettlement, AddonState, StoredDump } from './addon-types.ts';
+import type {
+  Addon,
+  AddonBody,
+  AddonSettlement,
+  AddonState,
+  ReplacedData,
+  StoredDump,
+} from './addon-types.ts';
 import { rotationOf, type RotationStage } from './rotation.ts';
 
-type Dump = { readonly stored: StoredDump | null; readonly fault: string | null; readonly isLost?: boolean };
+type Dump = {
+  readonly stored: StoredDump | null;
+  readonly fault: string | null;
+  readonly isLost?: boolean;
+  readonly replaced?: AddonId;
+};
 type Answer = { readonly done: boolean; readonly message: string | null };
 
 export type AddonRegisters = {
@@ -88,10 +100,15 @@ export function applyAddon(before: AddonRegisters = NEW, op: FoldOp, body: Addon
     case 'addon.destroy':
       return { ...state, destroyed: write(state.destroyed, body.reason) };
     case 'addon.dump': {
-      const { stored, fault, isLost } = body;
+      const { stored, fault, isLost, replaced } = body;
       return {
         ...state,
-        dump: write(state.dump, { stored, fault, ...(isLost !== undefined && { isLost }) }),
+        dump: write(state.dump, {
+          stored,
+          fault,
+          ...(isLost !== undefined && { isLost }),
+          ...(replaced && { replaced }),
+        }),
       };
     }
     default:
@@ -116,6 +133,7 @@ export function toAddons(
   names: ReadonlyMap<AddonId, string>,
 ): ReadonlyMap<AddonId, Addon> {
   const shown = new Map<AddonId, Addon>();
+  const replaced = replacedData(states);
   for (const [id, registers] of states) {
     const { created, settled, answers, updatedAt } = registers;
     if (created === null) continue;
@@ -148,6 +166,7 @@ export function toAddons(
       config,
       configVersion: configVersion(config),
       dump: dumpOf(registers.dump),
+      ...(replaced.has(id) && { replaced: replaced.get(id) ?? [] }),
       from: body.from ?? null,
       ...(body.isHeir && { isHeir: true }),
       createdAt: hlc.ms,
@@ -155,6 +174,26 @@ export function toAddons(
     });
   }
   return shown;
+}
+
+/** By add-on, newest first. */
+function replacedData(
+  states: ReadonlyMap<AddonId, AddonRegisters>,
+): ReadonlyMap<AddonId, readonly ReplacedData[]> {
+  const found = new Map<AddonId, ReplacedData[]>();
+  for (const [
+    id,
+    {
+      dump: [write],
+    },
+  ] of states) {
+    if (write?.value.replaced === undefined || write.value.stored === null) continue;
+    const all = found.get(write.value.replaced) ?? [];
+    all.push({ ...write.value.stored, id, at: write.hlc.ms });
+    found.set(write.value.replaced, all);
+  }
+  for (const all of found.values()) all.sort((a, b) => b.at - a.at || (a.id < b.id ? -1 : 1));
+  return found;
 }
 
 /** Among concurrent results, a stored dump wins: the other peer may have run after the data was deleted. */

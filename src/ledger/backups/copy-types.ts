@@ -1,4 +1,4 @@
-import type { BlobId, PeerId, VolumeId } from '../../ids.ts';
+import type { AddonId, BlobId, PeerId, VolumeId } from '../../ids.ts';
 import type { Addon } from '../addons/addon-types.ts';
 import type { App } from '../apps/app-types.ts';
 import type { RestorePoint } from '../restore-points/point-types.ts';
@@ -41,15 +41,14 @@ export type FollowingCopy = Common & {
 /** The copies that count as protection. A recovery chooses among them. */
 export type RecordedCopy = SavedCopy | FollowingCopy;
 
-/** One database of a restore point. */
+/** One database of a restore point, or the data that a restore has replaced. */
 export type DumpCopy = Omit<Common, 'location'> & {
   readonly kind: 'dump';
   readonly at: number;
   readonly bytes: number;
   readonly blob: BlobId;
   readonly addon: Addon;
-  readonly point: string;
-};
+} & ({ readonly point: string } | { readonly point: null; readonly replaced: AddonId });
 
 /** The copies of a volume, a database or the cluster that the ledger knows. */
 export type DataCopy = RecordedCopy | DumpCopy;

@@ -1,4 +1,6 @@
 import { pointsOf } from '../restore-points/points.ts';
+import { replacedInReach } from '../reach.ts';
+import type { App } from '../apps/app-types.ts';
 import type { View } from '../view.ts';
 import type { DumpCopy, PointCopy } from './copy-types.ts';
 
@@ -11,6 +13,22 @@ export function pointCopies({ apps }: View): readonly PointCopy[] {
     kind: 'point',
     id,
     shares,
+  }));
+}
+
+/** The data that restores have put into the trash. `now` is in wall ms. */
+export function replacedCopies(app: App, now: number): readonly DumpCopy[] {
+  return replacedInReach(app, now).map(({ id, addon, archive: blob, bytes, at }) => ({
+    kind: 'dump',
+    id: id.slice(0, 8),
+    subject: { type: 'database', app: app.id, addon: addon.id },
+    peer: null,
+    at,
+    bytes,
+    blob,
+    addon,
+    point: null,
+    replaced: id,
   }));
 }
 

@@ -32,8 +32,9 @@ export async function postgresAddon(server: string) {
     sql: (sql: string) => query(url, sql),
     asAdmin: (sql: string) => query(new URL(new URL(url).pathname, server).href, sql),
     dump: async () => buffer(await provider.dump(config, signal)),
-    restore: (dump: Buffer, resets = false) =>
-      provider.restore(config, Readable.from([dump]), signal, resets),
+    restore: (dump: Buffer, resets: boolean | null = false, beforeChange?: () => Promise<void>) =>
+      provider.restore(config, Readable.from([dump]), signal, { resets, isOwnDump: false, beforeChange }),
+    count: () => provider.count(config, signal),
     refill: (dump: Buffer) => provider.refill({ config }, Readable.from([dump]), signal),
     changePlan: async (plan: string) => (await provider.changePlan({ uuid, plan }, signal)).message,
     limit: async () => (await provider.connections(uuid, signal)).limit,

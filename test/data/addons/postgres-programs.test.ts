@@ -50,36 +50,14 @@ test('a reset drops newer objects, unless the dump is truncated', async () => {
   const url = Object.assign(database('migrated').url, { username: 'app', password: 'app' });
   const dump = await collect(await dumpDatabase(database('a'), signal));
   await query(url.href, 'CREATE TABLE t AS SELECT 1 AS g; CREATE VIEW later AS TABLE t');
-  await expect(restoreDatabase({ url }, inPieces(dump.subarray(0, -200_000)), signal, true)).rejects.toThrow(
+  await expect(restoreDatabase({ url }, inPieces(dump.subarray(0, -200_000)), signal, 'all')).rejects.toThrow(
     'failed',
   );
   expect(await query(url.href, 'TABLE later')).toEqual([{ g: 1 }]);
-  await restoreDatabase({ url }, inPieces(dump), signal, true);
+  await restoreDatabase({ url }, inPieces(dump), signal, 'all');
   expect(await query(url.href, "SELECT count(*)::int AS n, to_regclass('later') AS later FROM t")).toEqual([
     { n: 60_000, later: null },
   ]);
-});
-
-test("a reset brings the database's settings, and statistics", async () => {
-  const settings = `ALTER DATABASE tuned SET timezone = 'Europe/Prague';
-    ALTER DATABASE tuned SET search_path = public, "it's; $$ é";
-    ALTER DATABASE tuned SET log_statement = 'all'; ALTER DATABASE tuned SET default_transaction_read_only = on`;
-  await query(server.url, 'CREATE DATABASE tuned');
-  await query(database('tuned').url.href, `CREATE TABLE s AS SELECT 1 AS n; ${settings}`);
-  const url = Object.assign(database('migrated').url, { username: 'app', password: 'app' });
-  await query(url.href, "ALTER DATABASE migrated SET work_mem = '9MB'");
-  await restoreDatabase({ url }, await dumpDatabase(database('tuned'), signal), signal, true);
-  const read = `SELECT setconfig, (SELECT count(*)::int FROM pg_stats WHERE tablename = 's') AS stats
-    FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase WHERE datname = 'migrated'`;
-  expect(await query(url.href, read)).toEqual([
-    { setconfig: ['TimeZone=Europe/Prague', `search_path=public, "it's; $$ é"`], stats: 1 },
-  ]);
-});
-
-test('names a table whose rows its owner may not read, before the dump begins', async () => {
-  const url = Object.assign(database('migrated').url, { username: 'app', password: 'app' });
-  await query(url.href, 'ALTER TABLE s ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY');
-  await expect(dumpDatabase({ url }, signal)).rejects.toThrow('the table public.s');
 });
 
 test('a long statement counts as work, so that a large index does not end a restore', async () => {

@@ -1,5 +1,7 @@
 // @module-tag postgresql
+import { execFileSync } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { Client } from 'pg';
@@ -9,8 +11,10 @@ import { startHere } from '../../../agent/data/databases/program.ts';
 import type { ServerDyno } from '../../../agent/data/databases/server-dyno.ts';
 import { dumpDatabase } from '../../../agent/data/databases/postgres/postgres-programs.ts';
 import { scriptOf } from '../../../cli/lib/deploys/import/postgres-data.ts';
+import { parseArchive } from '../../../src/data/databases/postgres-archive.ts';
 import { openDump } from '../../../src/data/databases/postgres-contents.ts';
 import { INTERNAL_HOST } from '../../../src/lib/names/internal-host.ts';
+import { tempDir } from '../../helpers/temp-dir.ts';
 import { BY_BYTES, ENGLISH, postgresAddon, SWEDISH } from './postgres-addon.ts';
 import { PostgresProcess, query } from './postgres-process.ts';
 
@@ -32,7 +36,7 @@ beforeAll(async () => {
 afterAll(() => server[Symbol.asyncDispose]());
 
 function asImport(archive: Buffer): Promise<Buffer> {
-  const survey = { major: 13, follower: false, path: "'public'", extensions: [], triggers: [] };
+  const survey = { major: 13, follower: false, path: '"$user", public', extensions: [], unportable: [] };
   return buffer(scriptOf(survey, process.env, (file) => writeFile(file, archive)));
 }
 
@@ -93,8 +97,8 @@ test("restores a dump with Heroku's objects, even without a superuser", async ()
 });
 
 test('reads on until the table of contents is complete', async () => {
-  const { contents } = await openDump(Readable.from([...dump].map((byte) => Buffer.of(byte))), 16);
-  expect(contents?.entries.at(-1)).toMatchObject({ type: 'MATERIALIZED VIEW DATA', name: 'loader' });
+  const { contents } = await openDump(Readable.from([...dump].map((byte) => Buffer.of(byte))), 256);
+  expect(contents?.entries.at(-2)).toMatchObject({ type: 'MATERIALIZED VIEW DATA', name: 'loader' });
 });
 
 test('rejects a locked-out app that is logging in while its role opens for a load', async () => {
@@ -156,4 +160,163 @@ test("imports the source's language, even if the host lacks its locale", async (
 test('says that a server of an older Kith must be updated to sort by language', async () => {
   const { message } = await postgresAddon(server.url.replace('127.0.0.1', INTERNAL_HOST));
   expect(message).toContain('kith providers:run');
+});
+
+function pgDump(url: string, ...args: string[]): Buffer {
+  return execFileSync('pg_dump', ['--format=custom', ...args, url]);
+}
+
+/** A database that Kith does not run. Returns the superuser's URL. */
+async function foreign(name: string, sql: string, options = ''): Promise<string> {
+  await query(server.url, `CREATE DATABASE ${name} ${options}`);
+  const url = new URL(`/${name}`, server.url).href;
+  await query(url, sql);
+  return url;
+}
+
+const TABLES = "SELECT string_agg(relname, ' ' ORDER BY relname) AS names FROM pg_stat_user_tables";
+
+test("Kith's dump gives exactly its database, in place and in another add-on", async () => {
+  const addon = await postgresAddon(server.url);
+  await addon.sql(`CREATE SCHEMA "é x"; CREATE EXTENSION citext SCHEMA "é x";
+    CREATE TABLE "é x".users AS SELECT 'Ann'::"é x".citext AS name;
+    CREATE TABLE days (n int PRIMARY KEY) PARTITION BY RANGE (n); CREATE TABLE rest PARTITION OF days DEFAULT;
+    CREATE FUNCTION one() RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT 1';
+    CREATE FUNCTION plus(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1 + one()';
+    CREATE TABLE notes AS SELECT generate_series(1, 3) AS n; CREATE INDEX ON notes (plus(n));
+    ALTER TABLE notes ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+    CREATE POLICY first ON notes TO CURRENT_USER USING (n = 1); CREATE MATERIALIZED VIEW seen AS TABLE notes;
+    CREATE PUBLICATION feed FOR TABLE days; SELECT lo_from_bytea(77, 'large');
+    ALTER DATABASE ${new URL(addon.url).pathname.slice(1)} SET search_path = public, "é x", "it's; $$ \\";
+    SET ROLE NONE; ALTER ROLE SESSION_USER IN DATABASE ${new URL(addon.url).pathname.slice(1)} SET timezone = 'Asia/Tokyo'`);
+  const state = `SELECT (${TABLES}), current_setting('search_path') AS path, current_setting('timezone') AS zone,
+    current_setting('work_mem') AS memory, (SELECT count(*) FROM users WHERE name = 'ann') AS anns,
+    ARRAY(TABLE notes) AS notes, ARRAY(TABLE seen) AS seen, ARRAY(SELECT tablename::text FROM pg_publication_tables) AS fed,
+    ARRAY(SELECT lo_get(oid)::text FROM pg_largeobject_metadata) AS objects`;
+  const [saved, archive] = [await addon.sql(state), await addon.dump()];
+  await addon.sql(`CREATE TABLE later (); CREATE VIEW newer AS TABLE notes; SELECT lo_create(78);
+    ALTER DATABASE ${new URL(addon.url).pathname.slice(1)} SET work_mem = '9MB'`);
+  for (const target of [addon, await postgresAddon(server.url)]) {
+    expect(await target.restore(archive, null)).toEqual([]);
+    expect(await target.sql(state)).toEqual(saved);
+    expect(await target.count()).toMatchObject({ 'public.notes': 3 });
+    expect(await target.asAdmin("SELECT reltuples FROM pg_class WHERE relname = 'notes'")).toEqual([
+      { reltuples: 3 },
+    ]);
+  }
+  // The mark does not disturb PostgreSQL's own tools.
+  await using dir = await tempDir();
+  const file = join(dir.path, 'dump');
+  await writeFile(file, dump);
+  const plain = await foreign('plain', 'SELECT');
+  execFileSync('pg_restore', ['--jobs=2', '--no-owner', '--dbname', plain, file]);
+  expect(await query(plain, 'SELECT n FROM shops')).toEqual([{ n: 1 }]);
+});
+
+test('asks before it drops the tables that a foreign file lacks, and saves the data only once it goes on', async () => {
+  const addon = await postgresAddon(server.url);
+  await addon.sql('CREATE TABLE cats AS SELECT 1 AS n; CREATE TABLE dogs ()');
+  const cats = pgDump(addon.url, '--table=cats');
+  await addon.sql('DELETE FROM cats');
+  const full = () => Promise.reject(new Error('The trash is full'));
+  await expect(addon.restore(cats, null, full)).rejects.toMatchObject({
+    code: 'confirmation_required',
+    message: expect.stringContaining('"public.dogs"'),
+  });
+  await expect(addon.restore(cats, true, full)).rejects.toThrow('The trash is full');
+  expect(await addon.sql('TABLE cats')).toEqual([]);
+  await addon.restore(cats, false);
+  expect(await addon.sql(`SELECT (${TABLES}), n FROM cats`)).toEqual([{ names: 'cats dogs', n: 1 }]);
+  await addon.restore(cats, true);
+  await addon.restore(cats, null);
+  expect(await addon.sql(TABLES)).toEqual([{ names: 'cats' }]);
+  await (await postgresAddon(server.url)).restore(cats, null, full);
+});
+
+test('does not drop a newer partition that it was told to keep', async () => {
+  const addon = await postgresAddon(server.url);
+  await addon.sql(`CREATE TABLE days (n int PRIMARY KEY) PARTITION BY LIST (n);
+    CREATE TABLE one PARTITION OF days FOR VALUES IN (1)`);
+  const archive = await addon.dump();
+  await addon.restore(archive, false);
+  await addon.sql('CREATE TABLE two PARTITION OF days FOR VALUES IN (2)');
+  await expect(addon.restore(archive, false)).rejects.toMatchObject({
+    message: expect.stringContaining('public.two'),
+    hint: expect.stringContaining('--reset'),
+  });
+});
+
+test("every kind of load brings a foreign dump's settings, and leaves out what needs other roles", async () => {
+  await query(server.url, 'CREATE ROLE app; CREATE ROLE reader');
+  const url = await foreign(
+    'tuned',
+    `CREATE TABLE s AS SELECT 1 AS n; ALTER TABLE s OWNER TO app;
+    CREATE POLICY mine ON s TO app, reader USING (true);
+    CREATE POLICY theirs ON s TO reader USING (true); COMMENT ON POLICY theirs ON s IS 'for reports';
+    CREATE PUBLICATION everything FOR ALL TABLES;
+    ALTER DATABASE tuned SET timezone = 'Europe/Prague'; ALTER ROLE app IN DATABASE tuned SET work_mem = '9MB';
+    ALTER DATABASE tuned SET app.key = 'a\\''b'; ALTER DATABASE tuned SET log_statement = 'all';
+    ALTER DATABASE tuned SET default_transaction_read_only = on`,
+  );
+  const archive = pgDump(url);
+  await query(server.url, 'DROP DATABASE tuned');
+  await query(server.url, 'DROP ROLE app, reader');
+  const state = `SELECT current_setting('timezone') AS zone, current_setting('work_mem') AS memory,
+    current_setting('log_statement') AS logs, current_setting('transaction_read_only') AS frozen,
+    ARRAY(SELECT policyname::text FROM pg_policies WHERE roles = ARRAY[current_user]) AS policies,
+    (SELECT count(*)::int FROM pg_stats WHERE tablename = 's') AS stats`;
+  for (const [input, resets] of [
+    [archive, null],
+    [archive, true],
+    [await asImport(archive), true],
+  ] as const) {
+    const addon = await postgresAddon(server.url);
+    const warnings = await addon.restore(input, resets);
+    expect(await addon.sql(state)).toEqual([
+      { zone: 'Europe/Prague', memory: '9MB', logs: 'none', frozen: 'off', policies: ['mine'], stats: 1 },
+    ]);
+    if (input !== archive) continue;
+    expect(warnings.join()).toMatch(/theirs.*everything.*log_statement/);
+    expect(await addon.sql('SHOW app.key')).toEqual([{ 'app.key': "a\\'b" }]);
+  }
+});
+
+test('refuses invalid text from an SQL_ASCII dump, but restores a database that has some', async () => {
+  const url = await foreign(
+    'legacy',
+    "CREATE TABLE people AS SELECT E'Zo\\353' AS name",
+    "ENCODING 'SQL_ASCII' TEMPLATE template0",
+  );
+  const addon = await postgresAddon(server.url);
+  for (const input of [pgDump(url), await asImport(pgDump(url))])
+    await expect(addon.restore(input, true)).rejects.toMatchObject({
+      hint: expect.stringContaining('--encoding'),
+    });
+  await addon.restore(pgDump(url, '--encoding=LATIN1'));
+  expect(await addon.sql('TABLE people')).toEqual([{ name: 'Zoë' }]);
+  execFileSync('psql', [addon.url], {
+    input: Buffer.from(
+      "SET client_encoding = 'SQL_ASCII';\nCOPY people FROM stdin;\nZo\xeb\n\\.\n",
+      'latin1',
+    ),
+  });
+  await addon.restore(await addon.dump(), null);
+  expect(await addon.sql('SELECT octet_length(name) AS n FROM people ORDER BY 1')).toEqual([
+    { n: 3 },
+    { n: 4 },
+  ]);
+});
+
+test('names the right that an administrator needs to dump forced row security', async () => {
+  const addon = await postgresAddon(server.urlOf('maker', 'x'));
+  await addon.sql('CREATE TABLE s (); ALTER TABLE s ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY');
+  await expect(addon.dump()).rejects.toMatchObject({ hint: expect.stringContaining('"maker" BYPASSRLS') });
+});
+
+test('edits an archive whose table of contents is only partly known', () => {
+  const partial = parseArchive(dump.subarray(0, 1_500));
+  expect(partial?.isComplete).toBe(false);
+  const start = partial?.edited((entry) => entry, [{ type: 'NOTE', create: 'SELECT 42;' }]) ?? Buffer.of();
+  const input = Buffer.concat([start, dump.subarray(1_500)]);
+  expect(execFileSync('pg_restore', ['--file=-'], { input, encoding: 'utf8' })).toMatch(/SELECT 42;.*COPY/s);
 });

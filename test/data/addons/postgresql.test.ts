@@ -298,7 +298,7 @@ test('sslmode=require uses TLS and accepts any certificate', async () => {
   const url = await made(provider, uuid);
   expect(new URL(url).search).toBe('?sslmode=require');
   const dump = await provider.dump({ DATABASE_URL: url }, signal);
-  await provider.restore({ DATABASE_URL: url }, dump, signal);
+  await provider.restore({ DATABASE_URL: url }, dump, signal, { resets: null, isOwnDump: false });
   await provider.deprovision({ uuid }, signal);
 });
 

@@ -33,7 +33,6 @@ import { takeoverWarnings } from '../../../src/data/backups/host-recovery.ts';
 import { planRecovery } from '../../../src/data/backups/plan-recovery.ts';
 import { recoveryObstacle } from '../../../src/data/backups/recovery-notes.ts';
 import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
-import { resetIfSupported, RestoreTooOld } from '../../../src/data/databases/postgres-reset-support.ts';
 import { peerFacts } from '../../dynos/placement/builders.ts';
 
 const REF = { app: appId(1), volume: appId(2) as string as VolumeId };
@@ -247,11 +246,4 @@ test('a recovery from dumps alone needs only one readable dump', async () => {
   }
   await expect(mustReadAnyDump([bad, good], read)).resolves.toBeUndefined();
   await expect(mustReadAnyDump([bad], read)).rejects.toThrow(/Cannot read any backup.*Truncated/);
-});
-
-test('an interrupted load is not repeated without its reset', async () => {
-  const load = (failure: Error) =>
-    resetIfSupported((resets) => (resets ? Promise.reject(failure) : Promise.resolve()));
-  await expect(load(new Error('Lost the connection'))).rejects.toThrow('Lost the connection');
-  await expect(load(new RestoreTooOld('unavailable', 'Too old'))).resolves.toBeUndefined();
 });

@@ -25,7 +25,7 @@ function recordingServer(failure: string | null = null) {
     vi.spyOn(client, method).mockImplementation(async () => {});
   vi.spyOn(client, 'query').mockImplementation(async (sql: string) => {
     queries.push(sql);
-    return { rows };
+    return { rows: [{ extensions: rows, tables: [], roles: [] }] };
   });
   const dyno: ServerDyno = {
     async start(_program, args, env) {
@@ -37,12 +37,12 @@ function recordingServer(failure: string | null = null) {
       return { stdin, stdout: Readable.from([]), ended, kill() {} };
     },
   };
-  const restore = (extension: string, how: Partial<Restore> = {}) => {
-    const dump = `--\n-- Name: ${extension}; Type: EXTENSION; \n--\n\nCREATE EXTENSION ${extension};\n`;
+  const restore = (extension: string, how: Partial<Restore> = {}, start = '--') => {
+    const dump = `${start}\n-- Name: ${extension}; Type: EXTENSION; \n--\n\nCREATE EXTENSION ${extension};\n`;
     const place = { url: new URL('postgres://app@server.invalid/blog'), dyno };
     const admin = new PostgresServer(ADMIN.href, (url) => new URL(url));
     return restoreAddon(
-      { place, admin, resets: false, isOwnDump: false, ...how },
+      { place, admin, resets: true, isOwnDump: false, ...how },
       Readable.from([Buffer.from(dump)]),
       signal,
     );
@@ -53,17 +53,24 @@ function recordingServer(failure: string | null = null) {
 
 test('a dump runs as the app in one transaction, and keeps objects that it lacks', async () => {
   const { restore, ran } = recordingServer();
-  await restore('vector');
+  await restore('vector', { resets: false }, 'PGDMP\x01\x0e\0');
   expect(ran.user).toBe('app');
   expect(ran.args).toContain('--single-transaction');
   expect(ran.args).not.toContain('DROP OWNED');
+});
+
+test('nothing runs if the present data cannot be saved', async () => {
+  const { restore, ran, creator } = recordingServer();
+  const beforeChange = () => Promise.reject(new Error('No room'));
+  await expect(restore('vector', { beforeChange })).rejects.toThrow('No room');
+  expect([ran.args, creator()]).toEqual(['', undefined]);
 });
 
 test("a script cannot use psql's commands, and stops at its first error", async () => {
   const { restore, ran } = recordingServer();
   await restore('vector', { resets: true });
   expect(ran.input).toMatch(/^\\restrict \w{64}\n/);
-  expect(ran.args).toMatch(/^--command=BEGIN.*DROP OWNED.*ON_ERROR_STOP=1/);
+  expect(ran.args).toMatch(/^--command=BEGIN.*DROP OWNED.*ON_ERROR_STOP=1/s);
 });
 
 test('only a dump that Kith has made may create an unlisted extension', async () => {
@@ -86,16 +93,6 @@ test("the superuser never uses the app's search path", async () => {
   await restore('vector');
   expect(queries[0]).toBe('SET search_path = pg_catalog');
   expect(creator()).toContain('SECURITY DEFINER SET search_path = pg_catalog, pg_temp');
-});
-
-test.for([
-  ['an upload', 'app', {}],
-  ['a rollback', 'app', { isOwnDump: true, resets: true }],
-  ['a backup', 'admin', { isOwnDump: true }],
-] as const)('%s asks for extensions as the %s', async ([, asker, how]) => {
-  const { restore, creator } = recordingServer();
-  await restore('vector', how);
-  expect(creator()).toContain(`''@asker@'', ''${asker}''`);
 });
 
 test('a lock-out disables every login and its password before it ends their sessions', async () => {

@@ -93,7 +93,7 @@ test(
       'Only an administrator',
     );
     await addon.sql('CREATE EXTENSION postgis; INSERT INTO spatial_ref_sys (srid) VALUES (990001)');
-    await copy.restore(await addon.dump());
+    for (const resets of [null, null, false]) await copy.restore(await addon.dump(), resets);
     expect(await copy.sql('SELECT FROM spatial_ref_sys WHERE srid = 990001')).toHaveLength(1);
   },
 );

@@ -3,6 +3,9 @@ import { join, relative } from 'node:path';
 import { run, UNTIL_STUCK } from '../../../../outside/run.ts';
 import { judgeRestore } from '../../../../src/data/backups/test-restores/findings.ts';
 import type { ProofTask } from '../../../../src/data/backups/test-restores/next-proof.ts';
+import { openDump } from '../../../../src/data/databases/postgres-contents.ts';
+import { ANY_TARGET, planLoad } from '../../../../src/data/databases/postgres-load.ts';
+import { joined } from '../../../../src/lib/collections/peek.ts';
 import { SERVER_TYPE } from '../../../../src/lib/databases/servers.ts';
 import type { App } from '../../../../src/ledger/apps/app-types.ts';
 import type { OpenedDatabase, ProofFindings } from '../../../../src/ledger/backups/proof-types.ts';
@@ -70,7 +73,9 @@ async function testDump(
   const folder = join(scratch, 'files');
   const dump = join(folder, 'dump');
   await mkdir(folder);
-  await writeFile(dump, readUnsealed(parts, task.backup), { signal });
+  const { contents, head, tail } = await openDump(readUnsealed(parts, task.backup));
+  const { edit, added } = planLoad(contents?.entries ?? [], { ...ANY_TARGET, resets: false, isOwn: true });
+  await writeFile(dump, joined(contents?.edited(edit, added) ?? head, tail), { signal });
   const restored = { files: 1, bytes: (await stat(dump)).size };
   const verdict = await openDatabase(benchFor(parts, task, folder, signal), { engine, path: 'dump' });
   return judgeRestore({

@@ -15,6 +15,7 @@ import { SERVER_VOLUME } from '../../../../src/lib/databases/servers.ts';
 import { explain, PlatformError } from '../../../../src/errors.ts';
 import { mustFitLoad, scratchHosts, scratchMiB } from '../../../../src/data/wal-history/rollback-room.ts';
 import { SKEW_MS_MIN, skewOf } from '../../../../src/clock-skew.ts';
+import { OWN_DUMP } from '../../../../src/interfaces/addon-provider.ts';
 import type { AppId } from '../../../../src/ids.ts';
 import type { FoundSpan, Histories, Rollback, Survey } from '../../../../src/interfaces/history.ts';
 import type { BackupTarget } from '../../../../src/ledger/backups/backup-types.ts';
@@ -100,7 +101,7 @@ export class AgentHistories implements Histories {
     // A server whose volume was replaced may lack the database.
     if (presentMiB === 0) await parts.addons.revive(into, signal);
     const loadAt = Date.now();
-    await parts.addons.restore(into, dump.read(), signal, true, true);
+    await parts.addons.restore(into, dump.read(), signal, OWN_DUMP);
     return loadAt;
   }
 

@@ -17,8 +17,9 @@ const IN_USE = '55006';
 const INSUFFICIENT_PRIVILEGE = '42501';
 const SWAP_ATTEMPTS = 3;
 /** Everything that `initdb` creates has an oid below 16384. */
-const ANY_OBJECT = ['pg_class', 'pg_proc', 'pg_type', 'pg_namespace', 'pg_extension']
+export const ANY_OBJECT = ['pg_class', 'pg_proc', 'pg_type', 'pg_namespace', 'pg_extension']
   .map((catalog) => `SELECT FROM ${catalog} WHERE oid >= 16384`)
+  .concat('SELECT FROM pg_largeobject_metadata')
   .join(' UNION ALL ');
 /** Readable from outside the database, but misses the first superuser's objects. */
 const ANY_USE = `SELECT FROM pg_database d WHERE datname = $1 AND (cardinality(datacl) > 1

@@ -1,21 +1,19 @@
 import { randomBytes } from 'node:crypto';
 import { joined, peek } from '../../../../src/lib/collections/peek.ts';
-import { afterLoad, ARCHIVE_HEAD_BYTES } from '../../../../src/data/databases/postgres-after-load.ts';
-import { SCRIPT_START } from '../../../../src/data/databases/postgres-contents.ts';
+import { markedAsOwn, openDump, SCRIPT_START } from '../../../../src/data/databases/postgres-contents.ts';
+import { RESET } from '../../../../src/data/databases/postgres-load.ts';
 import { postgresEnvironment } from '../../../../src/data/databases/postgres-environment.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { readerOf, toolsFor, ON_PATH, startTool } from './postgres-tools.ts';
-import { isWorking, majorAt, mustSeeAllRows } from './postgres-server.ts';
+import { isWorking, majorAt } from './postgres-server.ts';
 import type { IsBusy } from '../program.ts';
 import type { ServerDyno } from '../server-dyno.ts';
-import { RestoreTooOld } from '../../../../src/data/databases/postgres-reset-support.ts';
 
-const DUMP = ['--format=custom', '--no-owner', '--no-privileges', '--no-password', '--lock-wait-timeout=60s'];
+const DUMP = ['--format=custom', '--no-owner', '--no-privileges', '--no-subscriptions', '--no-password', '--lock-wait-timeout=60s'];
 const RESTORE = [
   '--format=custom',
-  '--clean',
-  '--if-exists',
   '--no-owner',
+  '--no-tablespaces',
   '--no-privileges',
   '--no-password',
   '--single-transaction',
@@ -28,12 +26,14 @@ const PSQL = [
   '--output=/dev/null',
   '--file=-',
 ];
-/** Opens the transaction that the script from `pg_restore` commits. A dump never creates the schema `public`. */
-const RESET =
-  '--command=BEGIN ISOLATION LEVEL READ COMMITTED; SET client_min_messages = error; SET statement_timeout = 0; DROP OWNED BY CURRENT_USER CASCADE; CREATE SCHEMA IF NOT EXISTS public';
+const CLEAN = ['--clean', '--if-exists'];
+/** Opens the transaction that the script from `pg_restore` commits. */
+const RESET_FIRST = `--command=BEGIN; ${RESET}`;
 /** The first bytes of a `pg_dump` archive. */
 const MAGIC = 'PGDMP';
 const HEAD_BYTES = 8;
+/** Includes the header. It is small, so that a download begins at once. */
+const DUMP_HEAD_BYTES = 1024;
 const PREAMBLE_BYTES_MAX = 64 * 1024;
 /** The first lines of a script from `pg_restore`. After `\restrict`, `psql` runs only SQL and ignores its own commands in the archive. */
 const RESTRICTED = /^(?:--[^\n]*\n|\n)*\\restrict [A-Za-z0-9]+\n/;
@@ -62,40 +62,46 @@ export async function dumpDatabase(
   signal: AbortSignal,
 ): Promise<AsyncIterable<Uint8Array>> {
   const env = postgresEnvironment(url);
-  await mustSeeAllRows(url, signal);
   const tools = dyno ?? (await toolsFor(await majorAt(url, signal), folder));
   const program = await startTool(tools, ['pg_dump', DUMP, env], signal);
-  const { head, tail } = await peek(program.output(), MAGIC.length);
-  if (head.toString('latin1', 0, MAGIC.length) === MAGIC) return joined(head, tail);
+  const dump = await openDump(program.output(), DUMP_HEAD_BYTES);
+  if (dump.head.toString('latin1', 0, MAGIC.length) === MAGIC) return markedAsOwn(dump);
   // Not an archive, so the program failed. Reading to the end throws its error.
-  for await (const _ of tail);
+  for await (const _ of dump.tail);
   throw new PlatformError('internal', 'pg_dump did not produce an archive');
 }
 
 /**
- * Restores a dump with `pg_restore` in one transaction, so a failed or interrupted restore changes nothing.
- * @param resets also drops objects that the dump lacks. `--clean` fails if they depend on its tables
+ * Runs a dump in one transaction, so a failed or interrupted restore changes nothing.
+ * @param drops `listed`: the objects that the dump has. `all`: everything. `none`: the dump's own SQL does that
  */
 export async function restoreDatabase(
   { url, dyno = null, folder }: PostgresPlace,
   dump: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
-  resets: boolean = false,
+  drops: 'listed' | 'all' | 'none' = 'listed',
 ): Promise<void> {
-  const env = postgresEnvironment(url);
   const major = await majorAt(url, signal);
   const { head, tail } = await peek(dump, HEAD_BYTES);
   const whole = joined(head, tail);
-  if (resets && head.toString('latin1').startsWith(SCRIPT_START))
+  if (drops === 'all' && head.toString('latin1').startsWith(SCRIPT_START))
     return runScript({ url, dyno }, whole, signal);
   const reader = readerOf(head);
   const tools =
     dyno !== null && reader <= major ? { ...dyno, major } : await toolsFor(Math.max(major, reader), folder);
-  if (resets || (major > 0 && tools.major > major))
-    return restoreByScript(tools, { url, dump: whole, resets }, signal);
-  const args = [...RESTORE, `--dbname=${env['PGDATABASE']}`];
-  using program = await startTool(tools, ['pg_restore', args, env], signal);
-  await program.consume(whole);
+  const { env, isBusy } = watchedSession(url, signal);
+  const args = drops === 'listed' ? [...RESTORE, ...CLEAN] : RESTORE;
+  if (drops !== 'all' && (major === 0 || tools.major <= major)) {
+    const direct = [...args, `--dbname=${env['PGDATABASE']}`];
+    using program = await startTool(tools, ['pg_restore', direct, env], signal, isBusy);
+    return await program.consume(whole);
+  }
+  // A script can follow a reset, and can lose the settings that an older server rejects. It ends with COMMIT, so a
+  // truncated one changes nothing.
+  using writer = await startTool(tools, ['pg_restore', [...args, '--file=-'], {}], signal, isBusy);
+  const psql = drops === 'all' ? [RESET_FIRST, ...PSQL] : PSQL;
+  using runner = await startTool(tools, ['psql', psql, env], signal, isBusy);
+  await Promise.all([writer.take(whole), runner.consume(withoutUnknown(writer.output()))]);
 }
 
 /** The script's author cannot know the key, so `psql` runs only SQL. A `psql` without `\restrict` stops there. */
@@ -105,11 +111,11 @@ async function runScript(
   signal: AbortSignal,
 ): Promise<void> {
   const { env, isBusy } = watchedSession(url, signal);
-  using psql = await startTool(dyno ?? ON_PATH, ['psql', [RESET, ...PSQL], env], signal, isBusy);
+  using psql = await startTool(dyno ?? ON_PATH, ['psql', [RESET_FIRST, ...PSQL], env], signal, isBusy);
   await psql.consume(joined(Buffer.from(`\\restrict ${randomBytes(32).toString('hex')}\n`), script));
 }
 
-/** `psql` reads no more of a script while a statement runs, which can take an hour. */
+/** A program reads no more of its input while a statement runs, which can take an hour. */
 function watchedSession(
   url: URL,
   signal: AbortSignal,
@@ -121,36 +127,13 @@ function watchedSession(
   };
 }
 
-/**
- * Lets `pg_restore` write a script for `psql`, to reset the database first or to remove settings that an older server
- * rejects. The script ends with COMMIT, so a truncated one changes nothing.
- */
-async function restoreByScript(
-  tools: Pick<ServerDyno, 'start'>,
-  {
-    url,
-    dump,
-    resets,
-  }: { readonly resets: boolean; readonly url: URL; readonly dump: AsyncIterable<Uint8Array> },
-  signal: AbortSignal,
-): Promise<void> {
-  const { head, tail } = await peek(dump, ARCHIVE_HEAD_BYTES);
-  const { env, isBusy } = watchedSession(url, signal);
-  using writer = await startTool(tools, ['pg_restore', [...RESTORE, '--file=-'], {}], signal, isBusy);
-  using runner = await startTool(tools, ['psql', resets ? [RESET, ...PSQL] : PSQL, env], signal, isBusy);
-  const script = withoutUnknown(writer.output(), resets ? afterLoad(head) : '');
-  await Promise.all([writer.take(joined(head, tail)), runner.consume(script)]);
-}
-
-/** @param last SQL to add at the end */
-async function* withoutUnknown(script: AsyncIterable<Uint8Array>, last: string): AsyncGenerator<Uint8Array> {
+async function* withoutUnknown(script: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const { head, tail } = await peek(script, PREAMBLE_BYTES_MAX);
   const preamble = head.toString('latin1');
   if (!RESTRICTED.test(preamble)) {
-    throw new RestoreTooOld('unavailable', 'pg_restore on this host is too old to restore this dump safely', {
+    throw new PlatformError('unavailable', 'pg_restore on this host is too old to restore this dump safely', {
       hint: 'Update `postgresql-client` on that host, or use another host',
     });
   }
   yield* joined(Buffer.from(preamble.replace(UNKNOWN_SETTING, '$1'), 'latin1'), tail);
-  yield Buffer.from(last);
 }

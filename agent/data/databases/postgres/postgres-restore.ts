@@ -1,4 +1,6 @@
 /**
+ * The one loader of PostgreSQL dumps.
+ *
  * A dump's SQL always runs as the database's owner. To create an extension that needs a superuser, it calls a function
  * that exists only during the restore and accepts only the planned names. The restore therefore stays one transaction,
  * and works on servers without pgextwlist.
@@ -8,20 +10,33 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Client } from 'pg';
 import { joined } from '../../../../src/lib/collections/peek.ts';
-import { openDump } from '../../../../src/data/databases/postgres-contents.ts';
+import { readable, type DumpEntry, type EditEntry } from '../../../../src/data/databases/postgres-archive.ts';
+import { isMarkedAsOwn, openDump, SCRIPT_START } from '../../../../src/data/databases/postgres-contents.ts';
+import { planLoad } from '../../../../src/data/databases/postgres-load.ts';
+import { withLoadHint } from '../../../../src/data/databases/postgres-load-hint.ts';
+import { assignment, type Setting } from '../../../../src/data/databases/postgres-settings.ts';
+import type { Load } from '../../../../src/interfaces/addon-provider.ts';
 import { planExtensions, type ServerExtension } from '../../../../src/data/databases/postgres-extensions.ts';
 import { localeOfDump } from '../../../../src/data/databases/postgres-locale.ts';
 import { PlatformError } from '../../../../src/errors.ts';
-import { adoptLocale } from './postgres-databases.ts';
+import { adoptLocale, ANY_OBJECT } from './postgres-databases.ts';
 import { restoreDatabase, type PostgresPlace } from './postgres-programs.ts';
 import { PostgresServer } from './postgres-server.ts';
 
-export type Restore = {
+export type Restore = Load & {
   readonly place: PostgresPlace;
   /** Null if the database is not on the configured server. */
   readonly admin: PostgresServer | null;
-  readonly resets: boolean;
-  readonly isOwnDump: boolean;
+};
+
+/** The database before the load, as its owner sees it. */
+type Survey = {
+  readonly isUtf8: boolean;
+  readonly isEmpty: boolean;
+  readonly roles: readonly string[];
+  /** Each as `SCHEMA.TABLE`. */
+  readonly tables: readonly string[];
+  readonly extensions: readonly ServerExtension[];
 };
 
 const SCRIPTS = join(import.meta.dirname, '../../../../services/postgresql');
@@ -31,48 +46,130 @@ const EXTENSIONS = `SELECT name, superuser AND NOT trusted AS "needsSuperuser",
   (requires IS NOT NULL OR extnamespace::regnamespace::text NOT IN ('public', 'pg_catalog')) IS TRUE AS "hasDependencies"
   FROM pg_available_extensions JOIN pg_available_extension_versions USING (name) LEFT JOIN pg_extension ON extname = name
   WHERE version = default_version`;
+const SURVEY = `SELECT current_setting('server_encoding') = 'UTF8' AS "isUtf8", NOT EXISTS (${ANY_OBJECT}) AS "isEmpty",
+  ARRAY(SELECT rolname::text FROM pg_roles) AS roles,
+  ARRAY(SELECT nspname || '.' || relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+    WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND c.oid >= 16384 AND pg_has_role(relowner, 'USAGE')
+    AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
+    ORDER BY 1) AS tables,
+  (SELECT coalesce(json_agg(e), '[]') FROM (${EXTENSIONS}) e) AS extensions`;
+const SETTING_NAMES = `SELECT lower(split_part(unnest(setconfig), '=', 1)) AS name FROM pg_db_role_setting
+  WHERE setrole = 0 AND setdatabase = (SELECT oid FROM pg_database WHERE datname = current_database())`;
+/** The usual prefix of an app's own settings. Any other might configure a library of the server. */
+const APP_SETTING = /^app\./;
+const TABLES_SHOWN = 5;
 
+/** @returns what the load has left out */
 export async function restoreAddon(
   restore: Restore,
   dump: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
-): Promise<void> {
-  const { place, admin, resets, isOwnDump } = restore;
+): Promise<readonly string[]> {
+  const { place, admin, isOwnDump } = restore;
   const { contents, head, tail } = await openDump(dump);
   await using cleanUp = new AsyncDisposableStack();
   cleanUp.defer(async () => void (await tail[Symbol.asyncIterator]().return?.()));
-  if (contents === null) return await restoreDatabase(place, joined(head, tail), signal, resets);
+  const isScript =
+    restore.resets === true && head.toString('latin1', 0, SCRIPT_START.length) === SCRIPT_START;
+  if (!isScript && head.toString('latin1', 0, 5) !== 'PGDMP')
+    throw new PlatformError('invalid_params', "The file is not a dump in PostgreSQL's custom format", {
+      hint: 'Create one with `pg_dump -Fc`',
+    });
+  const entries = contents?.entries ?? [];
   const database = place.url.pathname.slice(1);
   // Most restores work even if the administrator's password is outdated.
   const isSuper = await admin?.with(signal, isSuperuser).catch((error: unknown) => {
     if (error instanceof PlatformError && error.code === 'invalid_params') return undefined;
     throw error;
   });
-  const locale = localeOfDump(contents.entries);
+  const superuser = isSuper === true ? admin : null;
+  const locale = localeOfDump(entries);
   // Before the extensions: once the administrator has created a rejected one, the database is no longer empty.
   if (admin !== null && isSuper !== undefined && locale !== null)
     await adoptLocale(admin, database, locale, signal);
   const asApp = new PostgresServer(place.url.href, (same) => same);
-  const { rows } = await asApp.with(signal, (client) => client.query<ServerExtension>(EXTENSIONS));
+  const survey = await asApp.with(
+    signal,
+    async (client): Promise<Survey> => (await client.query(SURVEY)).rows[0],
+  );
+  const isOwn = isOwnDump || isMarkedAsOwn(entries);
+  const resets = restore.resets ?? isOwn;
+  if (restore.resets === null && !isOwn) mustLackNoTable(entries, survey.tables);
   // The app cannot change pg_catalog, and dumps leave it out.
   const creator = `pg_catalog.kith_create_extension_${randomBytes(8).toString('hex')}`;
-  const canDelegate = admin !== null && isSuper === true;
-  const { delegated, edit } = planExtensions(contents.entries, rows, {
-    creator: canDelegate ? creator : null,
-    isOwnDump,
-  });
-  if (canDelegate && delegated.length > 0) {
+  const extensions = planExtensions(entries, survey.extensions, { creator: superuser && creator, isOwnDump });
+  if (!survey.isEmpty) await restore.beforeChange?.();
+  if (superuser !== null && extensions.delegated.length > 0) {
     const drop = (client: Client) => client.query(`DROP FUNCTION IF EXISTS ${creator}`);
     // A function that stays behind allows only what repeating this restore would.
     cleanUp.defer(
       async () =>
-        void (await admin.inside(database, AbortSignal.timeout(CLEAN_UP_MS), drop).catch(() => null)),
+        void (await superuser.inside(database, AbortSignal.timeout(CLEAN_UP_MS), drop).catch(() => null)),
     );
-    // Only admins restore backups. An app's rollback resets, and the trash fills a database that no app can use yet.
-    const asker = isOwnDump && !resets ? 'admin' : 'app';
-    await admin.inside(database, signal, (client) => makeCreator(client, creator, delegated, asker));
+    await superuser.inside(database, signal, (client) => makeCreator(client, creator, extensions.delegated));
   }
-  await restoreDatabase(place, joined(contents.edited(edit), tail), signal, resets);
+  const run = (start: Buffer, drops: 'listed' | 'all' | 'none'): Promise<void> =>
+    restoreDatabase(place, joined(start, tail), signal, resets ? drops : 'listed').catch((error: unknown) => {
+      throw withLoadHint(error, resets);
+    });
+  // An import's script has the plan already, and an unknown format cannot take it.
+  if (contents === null || isScript) {
+    await run(contents?.edited(extensions.edit) ?? head, 'all');
+    return [];
+  }
+  const plan = planLoad(entries, { ...survey, resets, isOwn, database });
+  const edit: EditEntry = (entry) => {
+    const sql = plan.edit(entry);
+    return sql && extensions.edit({ ...entry, ...sql });
+  };
+  await run(contents.edited(edit, plan.added), 'none');
+  const lacking = await finishSettings(restore, superuser, plan.settings, signal);
+  return [
+    ...plan.warnings,
+    ...lacking.map((name) => `Left out the setting ${name}, which the server refused`),
+  ];
+}
+
+/** A file that lacks tables may be the dump of one table, or an older state of the whole database. */
+function mustLackNoTable(entries: readonly DumpEntry[], tables: readonly string[]): void {
+  const dumped = entries.filter(({ type }) => type === 'TABLE' || type === 'TABLE DATA');
+  const names = new Set(dumped.map(({ schema, name }) => readable(`${schema}.${name}`)));
+  const others = tables.filter((table) => !names.has(table));
+  if (others.length === 0) return;
+  const shown = others.slice(0, TABLES_SHOWN).map((table) => JSON.stringify(table));
+  const more = others.length > TABLES_SHOWN ? ` and ${others.length - TABLES_SHOWN} more` : '';
+  throw new PlatformError(
+    'confirmation_required',
+    `The database has tables that the dump lacks: ${shown.join(', ')}${more}`,
+    { hint: 'Nothing was changed. Add --reset to drop them, or --keep-others to keep them' },
+  );
+}
+
+/**
+ * Lets the superuser add the settings that the owner may not set, if they are harmless or Kith has kept the dump.
+ * @returns the names of those that the database still lacks
+ */
+async function finishSettings(
+  { place, isOwnDump }: Restore,
+  superuser: PostgresServer | null,
+  settings: readonly Setting[],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  if (settings.length === 0) return [];
+  // The load is committed, so nothing may fail it now.
+  const found = await new PostgresServer(place.url.href, (same) => same)
+    .with(signal, (client) => client.query<{ name: string }>(SETTING_NAMES))
+    .catch(() => null);
+  const lacking: string[] = [];
+  for (const setting of settings) {
+    if (found?.rows.some(({ name }) => name === setting.name.toLowerCase()) !== false) continue;
+    const change = assignment({ ...setting, values: setting.values.map(readable) });
+    const set = (client: Client): Promise<unknown> =>
+      client.query(`ALTER DATABASE ${client.escapeIdentifier(place.url.pathname.slice(1))} ${change}`);
+    const isAllowed = isOwnDump || APP_SETTING.test(setting.name);
+    if (!isAllowed || !(await superuser?.with(signal, set).catch(() => null))) lacking.push(setting.name);
+  }
+  return lacking;
 }
 
 async function isSuperuser(client: Client): Promise<boolean> {
@@ -81,16 +178,11 @@ async function isSuperuser(client: Client): Promise<boolean> {
   );
 }
 
-async function makeCreator(
-  client: Client,
-  creator: string,
-  names: readonly string[],
-  asker: 'admin' | 'app',
-): Promise<void> {
+async function makeCreator(client: Client, creator: string, names: readonly string[]): Promise<void> {
   const script = async (name: string) => client.escapeLiteral(await readFile(join(SCRIPTS, name), 'utf8'));
   const body = `BEGIN
     IF wanted IN (${names.map((name) => client.escapeLiteral(name)).join(', ')}) THEN
-      EXECUTE replace(replace(${await script('before-extension.sql')}, '@asker@', '${asker}'), '@name@', wanted);
+      EXECUTE replace(${await script('before-extension.sql')}, '@name@', wanted);
       EXECUTE format('CREATE EXTENSION IF NOT EXISTS %I SCHEMA %I', wanted, target);
       EXECUTE ${await script('after-extension.sql')};
     END IF;

@@ -148,23 +148,15 @@ export function isWorking(url: URL, application: string, signal: AbortSignal): P
   return asking.catch(() => false);
 }
 
-/** `pg_dump` would fail at such a table, after the response has begun and can no longer tell why. */
-export async function mustSeeAllRows(url: URL, signal: AbortSignal): Promise<void> {
+/** A table whose forced row security hides rows from this login, so that `pg_dump` would fail. */
+export async function findHiddenTable(url: URL, signal: AbortSignal): Promise<string | undefined> {
   const sql = `SELECT oid::regclass::text AS name FROM pg_class
     WHERE relkind = 'r' AND relforcerowsecurity AND row_security_active(oid) LIMIT 1`;
   // `pg_dump` reports a failed login better.
   const found = await new PostgresServer(url.href, (same) => same)
     .with(signal, (client) => client.query<{ name: string }>(sql))
     .catch(() => null);
-  const name = found?.rows[0]?.name;
-  if (name === undefined) return;
-  throw new PlatformError(
-    'invalid_params',
-    `Cannot dump the table ${name}: row security hides rows from its owner`,
-    {
-      hint: `For the time of the dump, run: ALTER TABLE ${name} NO FORCE ROW LEVEL SECURITY`,
-    },
-  );
+  return found?.rows[0]?.name;
 }
 
 /**

@@ -1,14 +1,15 @@
 import type { ConnectionsResource } from '../../../../src/api/addons/connection.ts';
 import { countRows, type Counts } from '../../../../src/data/databases/data-counts.ts';
 import { connectionsOf, POSTGRES_PLANS } from '../../../../src/data/databases/postgres-plans.ts';
-import { withResetHint } from '../../../../src/data/databases/postgres-reset-hint.ts';
 import { PlatformError } from '../../../../src/errors.ts';
+import { OWN_DUMP } from '../../../../src/interfaces/addon-provider.ts';
 import type { AddonId } from '../../../../src/ids.ts';
 import type {
   AddonConfig,
   AddonService,
   BuiltInProvider,
   ConnectionEnding,
+  Load,
   ProviderSettings,
   Rotation,
 } from '../../../../src/interfaces/addon-provider.ts';
@@ -27,7 +28,7 @@ import {
   rolesOf,
   usernameOf,
 } from './postgres-roles.ts';
-import { PostgresServer } from './postgres-server.ts';
+import { findHiddenTable, PostgresServer } from './postgres-server.ts';
 import { FIRST_GENERATION, type SecretMaker } from '../secret-maker.ts';
 import type { ServerDynoAt } from '../server-dyno.ts';
 import { lockOutLogins } from './postgres-lock-out.ts';
@@ -35,6 +36,10 @@ import type { OutliersResource, PostgresResource } from '../../../../src/api/add
 
 const ID = 'kith-postgresql';
 const COUNT_MS = 3_600_000;
+const UNFORCE = `DO $$ DECLARE hidden regclass; BEGIN
+  FOR hidden IN SELECT oid FROM pg_class WHERE relkind = 'r' AND relforcerowsecurity AND row_security_active(oid)
+  LOOP EXECUTE format('ALTER TABLE %s NO FORCE ROW LEVEL SECURITY', hidden); END LOOP;
+END $$`;
 const STATISTICS_MS = 5_000;
 const OTHER_ORDER = `This database does not sort text as en_US.UTF-8 does. For later ones, an admin can update the server: kith providers:run ${ID}. Your own server needs that locale, or PostgreSQL 15`;
 
@@ -212,37 +217,39 @@ export class Postgresql implements BuiltInProvider {
   async dump({ DATABASE_URL }: AddonConfig, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
     const url = mustUrl(DATABASE_URL);
     const admin = this.#serverAt(url);
-    if (admin === null) return dumpDatabase(this.#place(url), signal);
+    if (admin === null) return dumpWhole(this.#place(url), signal);
     // A busy app must still get its backups, and its limits do not apply to the administrator.
     const asAdmin = this.#place(admin.urlOf(url.pathname.slice(1)));
     // Ask first, because a refused login would count as an incident of the app.
     const used = await admin
       .with(signal, (client) => listConnections(client, [url.username]))
       .catch(() => null);
-    if (used?.limit != null && used.connections.length >= used.limit) return dumpDatabase(asAdmin, signal);
+    const isFull = used?.limit != null && used.connections.length >= used.limit;
+    if (isFull || (await findHiddenTable(this.#here(url), signal)) !== undefined)
+      return dumpWhole(asAdmin, signal);
     return dumpDatabase(this.#place(url), signal).catch((error: unknown) => {
       if (!/too many connections/.test(String(error))) throw error;
-      return dumpDatabase(asAdmin, signal);
+      return dumpWhole(asAdmin, signal);
     });
   }
 
   count({ DATABASE_URL }: AddonConfig, signal: AbortSignal): Promise<Counts> {
     const asOwner = new PostgresServer(mustUrl(DATABASE_URL).href, this.#here, COUNT_MS);
-    return asOwner.with(signal, (client) => countRows((sql) => client.query(sql)));
+    return asOwner.with(signal, async (client) => {
+      // Never committed. The superuser could count hidden rows too, but would run the app's functions to plan that.
+      await client.query(`BEGIN; SET lock_timeout = '10s'; ${UNFORCE}; RESET search_path`);
+      return countRows((sql) => client.query(sql));
+    });
   }
 
   restore(
     { DATABASE_URL }: AddonConfig,
     dump: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
-    resets: boolean = false,
-    isOwnDump: boolean = false,
-  ): Promise<void> {
+    load: Load,
+  ): Promise<readonly string[]> {
     const url = mustUrl(DATABASE_URL);
-    const restore = { place: this.#place(url), admin: this.#serverAt(url), resets, isOwnDump };
-    return restoreAddon(restore, dump, signal).catch((error: unknown) => {
-      throw resets ? error : withResetHint(error);
-    });
+    return restoreAddon({ ...load, place: this.#place(url), admin: this.#serverAt(url) }, dump, signal);
   }
 
   /** Disables both logins, then dumps as the administrator, which is a member of all the add-on's roles. */
@@ -257,15 +264,15 @@ export class Postgresql implements BuiltInProvider {
       const { rows } = await client.query('SELECT 1 FROM pg_database WHERE datname = $1', [owner]);
       return rows.length > 0;
     });
-    return isThere ? dumpDatabase(this.#place(server.urlOf(owner)), signal) : null;
+    return isThere ? dumpWhole(this.#place(server.urlOf(owner)), signal) : null;
   }
 
-  refill(
+  async refill(
     { config }: { config: AddonConfig },
     dump: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<void> {
-    return this.restore(config, dump, signal, false, true);
+    await this.restore(config, dump, signal, OWN_DUMP);
   }
 
   #place(url: URL): PostgresPlace {
@@ -284,6 +291,18 @@ export class Postgresql implements BuiltInProvider {
       hint: `An admin can set one (kith providers:set ${ID} server) or have Kith run one: kith providers:run ${ID}`,
     });
   }
+}
+
+/** `pg_dump` would fail at a hidden table, after the response has begun and can no longer tell why. */
+async function dumpWhole(place: PostgresPlace, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
+  const table = await findHiddenTable(place.url, signal);
+  if (table === undefined) return dumpDatabase(place, signal);
+  const role = decodeURIComponent(place.url.username);
+  throw new PlatformError(
+    'invalid_params',
+    `Cannot dump the table ${table}: row security hides rows from the role "${role}"`,
+    { hint: `As a superuser of that server, run: ALTER ROLE "${role}" BYPASSRLS` },
+  );
 }
 
 function mustUrl(text: string | undefined): URL {

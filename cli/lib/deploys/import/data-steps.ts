@@ -1,6 +1,6 @@
 import { countDifferences, describeCounts } from '../../../../src/data/databases/data-counts.ts';
 import { DUMP_MS } from '../../data/databases/databases.ts';
-import { CliError } from '../../line/cli-error.ts';
+import { ApiError, CliError } from '../../line/cli-error.ts';
 import { formatBytes } from '../../print/bytes.ts';
 import type { UpdateProgress } from '../../print/screen.ts';
 import { COPY_MS, volumesPath } from '../../data/volumes.ts';
@@ -77,7 +77,14 @@ async function copyDatabase(
   const path = `/kith/addons/${move.state.addons[id]}` as const;
   await using dump = await spool(data.open, update);
   await prepareOverwrite(move, id);
-  await api.upload(`${path}/data`, dump, DUMP_MS);
+  await api.upload(`${path}/data`, dump, DUMP_MS).catch((cause: unknown) => {
+    if (!(cause instanceof ApiError) || cause.id !== 'precondition_failed') throw cause;
+    const empty = `kith pg:psql ${move.state.addons[id]} -c 'DROP OWNED BY CURRENT_USER CASCADE' -a ${move.state.name}`;
+    throw new CliError(cause.message, {
+      hint: `To go on without that data, run \`${empty}\` and try again`,
+      cause,
+    });
+  });
   update('counting');
   // Counting the source last reveals writes that the dump missed.
   const here = await api.get(`${path}/counts`, { timeoutMs: DUMP_MS });

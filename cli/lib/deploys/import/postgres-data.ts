@@ -1,11 +1,13 @@
 import { createReadStream } from 'node:fs';
-import { readdir, writeFile } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { buffer, text } from 'node:stream/consumers';
+import { text } from 'node:stream/consumers';
 import type { Client } from 'pg';
 import { AnsweringSocket } from '../../../../outside/answering-socket.ts';
 import { countRows } from '../../../../src/data/databases/data-counts.ts';
-import { afterLoad, ARCHIVE_HEAD_BYTES } from '../../../../src/data/databases/postgres-after-load.ts';
+import { ANY_TARGET, planLoad } from '../../../../src/data/databases/postgres-load.ts';
+import { NAME, unquoted } from '../../../../src/data/databases/postgres-settings.ts';
+import { joined } from '../../../../src/lib/collections/peek.ts';
 import { openDump, SCRIPT_START } from '../../../../src/data/databases/postgres-contents.ts';
 import { postgresEnvironment } from '../../../../src/data/databases/postgres-environment.ts';
 import { ALLOWED_EXTENSIONS } from '../../../../src/data/databases/postgres-extensions.ts';
@@ -13,7 +15,7 @@ import { databaseStatement, SOURCE_COMMENT } from '../../../../src/data/database
 import { messageOf } from '../../../../src/errors.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { World } from '../../line/world.ts';
-import { isPortableEntry, portableScript } from './postgres-script.ts';
+import { portableScript } from './postgres-script.ts';
 import { programOutput } from './program-output.ts';
 import type { SourceData } from './source.ts';
 import { scratchFolder } from '../../scratch-folder.ts';
@@ -23,7 +25,8 @@ export type Survey = {
   follower: boolean;
   path: string;
   extensions: string[];
-  triggers: string[];
+  /** What only a superuser or another role can have, each as `KIND NAME`. */
+  unportable: string[];
 };
 
 const DEBIAN = '/usr/lib/postgresql';
@@ -32,10 +35,13 @@ const QUERY_MS = 3_600_000;
 /** Servers before 13 lack the column `trusted`. */
 export const SURVEY = `SELECT current_setting('server_version_num')::int / 10000 AS major,
   pg_is_in_recovery() AS follower,
-  quote_literal(current_setting('search_path')) AS path,
+  current_setting('search_path') AS path,
   ARRAY(SELECT name::text FROM pg_available_extension_versions v
     WHERE installed AND superuser AND to_jsonb(v) ->> 'trusted' = 'false' AND name <> 'pg_stat_statements') AS extensions,
-  ARRAY(SELECT evtname::text FROM pg_event_trigger WHERE evtfoid::regproc::text !~ '^_heroku') AS triggers`;
+  ARRAY(SELECT 'event trigger ' || evtname FROM pg_event_trigger WHERE evtfoid::regproc::text !~ '^_heroku'
+    UNION ALL SELECT 'publication ' || pubname FROM pg_publication WHERE puballtables
+    UNION ALL SELECT format('policy %s for %s', polname, role::regrole) FROM pg_policy JOIN pg_class c ON c.oid = polrelid,
+      unnest(polroles) role WHERE role NOT IN (0, relowner)) AS unportable`;
 
 /** Reads a hosted PostgreSQL database over TLS, with this computer's `pg_dump`. */
 export function postgresData(url: URL, env: World['env']): SourceData {
@@ -49,7 +55,7 @@ export function postgresData(url: URL, env: World['env']): SourceData {
 
 /** Throws if this computer cannot read the server's archives, and returns warnings for the plan. */
 export async function checkSurvey(
-  { major, follower, extensions, triggers }: Survey,
+  { major, follower, extensions, unportable }: Survey,
   env: World['env'],
 ): Promise<readonly string[]> {
   await toolsFolder(major, env);
@@ -61,7 +67,7 @@ export async function checkSurvey(
     ...extensions
       .filter((name) => name === 'postgis' || name === 'vector')
       .map((name) => `The server here needs the extension ${name}, which the stack debian-13 has`),
-    ...triggers.map((name) => `The event trigger ${name} is left out, because it requires a superuser`),
+    ...unportable.map((what) => `The ${what} is left out, because it requires a superuser`),
   ];
 }
 
@@ -87,26 +93,20 @@ export async function* scriptOf(
 ): AsyncGenerator<Uint8Array> {
   const tools = await toolsFolder(major, env);
   using scratch = scratchFolder();
-  const [archive, list] = [join(scratch.path, 'archive'), join(scratch.path, 'list')];
-  const run = (program: string, ...args: string[]): AsyncIterable<Buffer> =>
-    programOutput(join(tools, program), args, { PATH: env['PATH'] });
+  const archive = join(scratch.path, 'archive');
   await save(archive, tools);
-  const entries = (await text(run('pg_restore', '--list', archive))).split('\n');
-  await writeFile(list, entries.filter(isPortableEntry).join('\n'));
+  const { contents, head, tail } = await openDump(createReadStream(archive));
+  const entries = contents?.entries ?? [];
+  // Apps find the extensions in `heroku_ext` through the search path, which may be their role's.
+  const schemas = Buffer.from(path).toString('latin1').match(new RegExp(NAME, 'g')) ?? ['""'];
+  const { edit, added } = planLoad(entries, { ...ANY_TARGET, resets: true, isOwn: false }, [
+    { role: null, name: 'search_path', values: schemas.map(unquoted) },
+  ]);
   const flags = ['--no-owner', '--no-privileges', '--no-tablespaces', '--single-transaction', '--file=-'];
-  yield Buffer.from(await sourceComment(archive));
-  yield* portableScript(run('pg_restore', ...flags, `--use-list=${list}`, archive));
-  yield Buffer.from(afterLoad(await buffer(createReadStream(archive, { end: ARCHIVE_HEAD_BYTES }))));
-  // Apps find the extensions in `heroku_ext` through the search path.
-  yield Buffer.from(`SELECT pg_catalog.set_config('search_path', ${path}, false);
-DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET search_path FROM CURRENT', current_database()); END $$;\n`);
-}
-
-/** Tells the peer how the source sorts text. */
-async function sourceComment(archive: string): Promise<string> {
-  const { contents, tail } = await openDump(createReadStream(archive));
-  await tail[Symbol.asyncIterator]().return?.();
-  return `${SCRIPT_START}${SOURCE_COMMENT}${databaseStatement(contents?.entries ?? [])}\n`;
+  // Tells the peer how the source sorts text.
+  yield Buffer.from(`${SCRIPT_START}${SOURCE_COMMENT}${databaseStatement(entries)}\n`);
+  const input = joined(contents?.edited(edit, added) ?? head, tail);
+  yield* portableScript(programOutput(join(tools, 'pg_restore'), flags, { PATH: env['PATH'] }, input));
 }
 
 /** @returns an empty string for the PATH */

@@ -1,12 +1,5 @@
-/** Entries of `pg_restore --list` that need a superuser, or that every database already has. */
-const UNPORTABLE =
-  /^\d+; \d+ \d+ (COMMENT - EXTENSION|(COMMENT - )?(EVENT TRIGGER|PUBLICATION|SUBSCRIPTION)|EXTENSION - (pg_stat_statements|plpgsql)|SCHEMA - public|COMMENT - SCHEMA public)( |$)/;
 /** More than the settings at the start of a script, and more than its closing lines. */
 const EDGE_BYTES = 4_096;
-
-export function isPortableEntry(line: string): boolean {
-  return !UNPORTABLE.test(line);
-}
 
 /**
  * Removes a setting that servers before 17 reject, and the `\restrict` pair, because the peer adds its own. Only the

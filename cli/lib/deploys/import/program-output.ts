@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import { streamOutput } from '../../../../outside/run.ts';
 import { messageOf } from '../../../../src/errors.ts';
 import { CliError } from '../../line/cli-error.ts';
@@ -10,10 +11,19 @@ export async function* programOutput(
   program: string,
   args: readonly string[],
   env: World['env'],
+  source?: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Buffer> {
+  const input = source && Readable.from(source, { objectMode: false });
   try {
-    yield* streamOutput(program, args, { env, withinMs: RUN_MS_MAX, killSignal: 'SIGTERM' });
+    yield* streamOutput(program, args, {
+      env,
+      input: input ?? '',
+      withinMs: RUN_MS_MAX,
+      killSignal: 'SIGTERM',
+    });
   } catch (cause) {
     throw new CliError(messageOf(cause).replaceAll('\n', ' '), { cause });
+  } finally {
+    input?.destroy();
   }
 }

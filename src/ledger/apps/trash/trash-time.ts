@@ -1,4 +1,4 @@
-import { DUMP_KEPT_MS, dumpsInReach } from '../../reach.ts';
+import { DUMP_KEPT_MS, dumpsInReach, replacedInReach } from '../../reach.ts';
 import type { View } from '../../view.ts';
 import { isInTrash } from './trashed-apps.ts';
 
@@ -8,6 +8,7 @@ export function trashDates({ apps }: Pick<View, 'apps'>): ReadonlyMap<string, nu
   for (const app of apps.values()) {
     if (app.fate !== undefined && isInTrash(app, 0)) dates.set(`${app.id}.${app.fate.at}`, app.fate.at);
     for (const { id, dump } of dumpsInReach(app, 0)) if (dump !== null) dates.set(id, dump.at);
+    for (const { id, at } of replacedInReach(app, 0)) dates.set(id, at);
   }
   return dates;
 }

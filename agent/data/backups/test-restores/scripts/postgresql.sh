@@ -66,7 +66,7 @@ fi
 postgres -D "$data" -c config_file=/tmp/conf >>"$log" 2>&1 &
 server=$!
 until_ready pg_isready || fail
-[ -d "$1" ] || pg_restore --exit-on-error --no-owner --no-privileges --no-tablespaces --dbname=postgres "$1" >>"$log" 2>&1 || fail
+[ -d "$1" ] || pg_restore --single-transaction --no-owner --no-privileges --no-tablespaces --dbname=postgres "$1" >>"$log" 2>&1 || fail
 tables=$({ pg_dumpall 2>>"$log" && : >/tmp/read; } | grep -c '^COPY .* FROM stdin;$')
 [ -e /tmp/read ] || fail
 verdict passed "read every row of $(counted "$tables" table)"
