@@ -13,8 +13,10 @@ const NO_TRASH = 'Do not save the present data';
 const OTHERS = 'Tables that the dump lacks';
 /** By the response's status. The agent's hints name flags of the CLI. */
 const HINTS: Readonly<Record<number, string>> = {
-  [ERROR_CODES.confirmation_required.status]: `Nothing was changed. Under "${OTHERS}", choose whether to drop or keep them`,
-  [ERROR_CODES.precondition_failed.status]: `Nothing was changed. To restore without a way back, tick "${NO_TRASH}"`,
+  [ERROR_CODES.confirmation_required.status]:
+    `Nothing was changed. Under "${OTHERS}", choose whether to drop or keep them`,
+  [ERROR_CODES.precondition_failed.status]:
+    `Nothing was changed. To restore without a way back, tick "${NO_TRASH}"`,
 };
 
 /** Loads a file into a database. */

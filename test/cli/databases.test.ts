@@ -136,7 +136,12 @@ test.each<[string, string, string | Buffer, number]>([
   ['pg:psql -f FILE', 'Unpack it first', gzipSync('SELECT 1'), 1],
   ['pg:psql -f FILE', 'kith pg:backups:restore FILE -a blog', 'PGDMP', 1],
   ['pg:psql -f FILE', 'Convert it', 'toc.dat\0', 1],
-  ['pg:psql -f FILE', 'Line 3 of', Buffer.from("SET client_encoding = 'SQL_ASCII';\nZo\xc3\xab\nZo\xeb\n", 'latin1'), 1],
+  [
+    'pg:psql -f FILE',
+    'Line 3 of',
+    Buffer.from("SET client_encoding = 'SQL_ASCII';\nZo\xc3\xab\nZo\xeb\n", 'latin1'),
+    1,
+  ],
   ['pg:backups:restore FILE --reset --keep-others', 'Use either', 'PGDMP', 2],
   ['pg:backups:restore FILE', 'kith pg:psql -f FILE', 'SELECT 1', 2],
   ['pg:backups:restore FILE --reset', 'Unpack it first', gzipSync('PGDMP'), 1],

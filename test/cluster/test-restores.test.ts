@@ -132,7 +132,8 @@ test("opens a PostgreSQL add-on's dump, and the volumes in a backup of the clust
     await ash.kith(['providers:run', server, '--peer', 'birch', '--no-follower']);
   await ash.kith(['addons:create', 'kith-postgresql', '--name', 'rows', '--wait', '-a', 'notes']);
   const url = (await ash.kith(['config:get', 'DATABASE_URL', '-a', 'notes'])).trim();
-  const sql = `psql "$NOTES" -c 'CREATE TABLE notes AS SELECT 1'`;
+  const sql = `psql "$NOTES" -c 'CREATE TABLE notes AS SELECT 1; CREATE POLICY own ON notes TO CURRENT_USER USING (false);
+    ALTER TABLE notes ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY'`;
   await ash.kith(['run', '-a', 'kith-postgresql', '--exit-code', '--env', `NOTES=${url}`, '--', sql]);
   await expectProof(
     await schedule({ type: 'database', app: 'notes', name: 'rows' }),

@@ -9,7 +9,14 @@ import { isWorking, majorAt } from './postgres-server.ts';
 import type { IsBusy } from '../program.ts';
 import type { ServerDyno } from '../server-dyno.ts';
 
-const DUMP = ['--format=custom', '--no-owner', '--no-privileges', '--no-subscriptions', '--no-password', '--lock-wait-timeout=60s'];
+const DUMP = [
+  '--format=custom',
+  '--no-owner',
+  '--no-privileges',
+  '--no-subscriptions',
+  '--no-password',
+  '--lock-wait-timeout=60s',
+];
 const RESTORE = [
   '--format=custom',
   '--no-owner',
