@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { restoreProgress, restoreSummary } from '../../src/api/data/folder-words.ts';
+import { restoreFailure, restoreProgress, restoreSummary } from '../../src/api/data/folder-words.ts';
 import { shownOf } from '../../src/api/files/raw-path.ts';
 import { WHILE_COPYING } from '../data/limits.ts';
 import { api } from '../lib/api.ts';
@@ -25,7 +25,9 @@ export function RestoreFolderDialog({ source, path, title, onClose, onRestored }
       WHILE_COPYING,
     );
     if (done.added + done.replaced > 0) onRestored?.();
-    return <Changed text={restoreSummary(done, formatSize)} warnings={done.warnings} />;
+    const failure = restoreFailure(done);
+    const warnings = failure === null ? done.warnings : [failure, ...done.warnings];
+    return <Changed text={restoreSummary(done, formatSize)} warnings={warnings} />;
   }
   return (
     <Dialog

@@ -29,7 +29,7 @@ const CI = [
   'docker/journeys/!(damage|rented-server)',
   'data/addons/addons',
   'api/{access,contract,fuzz,open-streams,resources/certificate}',
-  'data/backups/{continue-restore,files,hung-folder,pack-transfers,proofs}',
+  'data/backups/{continue-restore,files,hung-folder,pack-transfers,proofs,saved-trees}',
   'deploys/buildpacks/{java/plans,plan-node,static}',
   'deploys/builds/{builder,bundled-order,layers,limits}',
   'cli/{bundle,launcher,other-peer}',

@@ -1,5 +1,5 @@
 import type { RawEntry } from '../api/files/folder-page.ts';
-import type { AddedFiles } from '../data/backups/folder-batches.ts';
+import type { Skipped } from '../api/files/restore-tally.ts';
 import type { PeerId } from '../ids.ts';
 import type { Progress } from '../lib/text/time-left.ts';
 
@@ -13,7 +13,15 @@ export type FolderRestore = {
   readonly overwrites: boolean;
 };
 
-export type RestoredFiles = AddedFiles & { readonly warnings: readonly string[] };
+export type RestoredFiles = {
+  readonly added: number;
+  readonly replaced: number;
+  readonly bytes: number;
+  readonly skipped: readonly Skipped[];
+  /** The number of entries that the disk has refused. */
+  readonly failed: number;
+  readonly warnings: readonly string[];
+};
 
 /** Work in a host folder, on a host that has it. */
 export interface FolderBackups {

@@ -85,7 +85,7 @@ export type ScratchFolder = AsyncDisposable & { readonly path: string };
 /** Restores on this peer. Replaced files go to the trash. Concurrent calls with the same `key` share one result. */
 export interface VolumeRestores {
   replaceAll(ref: VolumeRef, key: string, fill: FillFolder, origin?: Origin): Promise<void>;
-  /** Replaces the paths that `fill` returns, and removes those of them that it did not write. */
+  /** Replaces the paths that `fill` returns, and removes those of them that it did not write. The first is the one asked for. */
   replacePaths(
     ref: VolumeRef,
     key: string,

@@ -79,6 +79,10 @@ export const NEEDS = {
     packages: { bindfs: program('bindfs') },
     check: `${IS_ROOT} && test -c /dev/fuse && unshare --mount true`,
   },
+  exfat: {
+    packages: { 'exfat-fuse': program('mount.exfat-fuse'), exfatprogs: program('mkfs.exfat') },
+    check: `${IS_ROOT} && test -c /dev/fuse && losetup --find`,
+  },
   fuse: { check: `${IS_ROOT} && test -c /dev/fuse && unshare --mount true` },
   go: { packages: { 'golang-go': '/usr/bin/go' } },
   homelab: {

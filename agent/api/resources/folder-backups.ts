@@ -70,7 +70,8 @@ export async function restoreFolder(
       hint: `Mount its disk, or give it another place with \`kith folders:add ${name} PATH\``,
     });
   const asked = { name, snapshot: backup.snapshot.id, path, overwrites: overwrite };
-  const { added, replaced, bytes, warnings } = await request.api.backups.folders.restore(host.peer, asked);
+  const done = await request.api.backups.folders.restore(host.peer, asked);
+  const { added, replaced, warnings } = done;
   if (added + replaced > 0)
     await noteAction(
       request,
@@ -78,14 +79,14 @@ export async function restoreFolder(
       `Restored files in the host folder ${name} from backup ${shortBackupId(backup.run)}`,
     );
   const { unread = 0, isShrunk = false } = backup.snapshot;
-  if (path === null && !isShrunk) await endWait(request, name, host.peer);
+  // A name that the disk refuses would keep the folder waiting for ever, but room can be made.
+  const lacksRoom = done.skipped.some(({ reason }) => reason === 'no_room' || reason === 'denied');
+  if (path === null && !isShrunk && !lacksRoom) await endWait(request, name, host.peer);
   const isShared = places.values().every(({ fileSystem }) => /^(?:nfs|cifs|smb3|ceph|fuse)/.test(fileSystem));
   const hasOthers = folderStates(view, request.peers(), name).length > 1 && !isShared;
   return ok({
     peer: peerRef(view, host.peer),
-    added,
-    replaced,
-    bytes,
+    ...done,
     warnings: [
       ...warnings,
       ...(unread > 0 || isShrunk

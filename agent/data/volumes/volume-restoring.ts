@@ -13,6 +13,8 @@ import type {
   VolumeRestores,
 } from '../../../src/interfaces/volumes.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
+import { journalNames } from '../../../src/lib/restores/files-together.ts';
+import { hasJournal, mustStandAlone } from '../lib/must-stand-alone.ts';
 import { mustHaveFolders, swapEntries, ownLike } from './swap-entries.ts';
 import type { VolumeFolders } from './volume-folders.ts';
 import type { VolumeWork } from './volume-work.ts';
@@ -67,9 +69,13 @@ export class VolumeRestoring implements VolumeRestores {
     return this.#work.alone(ref, `restore ${key}`, async () => {
       const { localPeer, folders } = this.#parts;
       await using staged = await folders.scratch();
-      const paths = await this.#fill(ref.volume, null, (onBytes) => fill(staged.path, onBytes));
+      const filled = await this.#fill(ref.volume, null, (onBytes) => fill(staged.path, onBytes));
       const owned = this.#work.must(ref);
       const live = folders.path(ref.volume, owned.volume.place.copy);
+      const [path = ''] = filled;
+      await mustStandAlone(live, path);
+      // An encrypted database shows itself only by its journal.
+      const paths = (await hasJournal(staged.path, path, live)) ? [path, ...journalNames(path)] : filled;
       if (hasOneOwner(localPeer.view(), owned)) await ownLike(staged.path, live);
       // Avoids stopping the dynos for nothing. The check that counts comes under the hold.
       await mustHaveFolders(live, paths);

@@ -1,5 +1,5 @@
 import type { FolderResource } from '../../../src/api/data/folder.ts';
-import { restoreProgress, restoreSummary } from '../../../src/api/data/folder-words.ts';
+import { restoreFailure, restoreProgress, restoreSummary } from '../../../src/api/data/folder-words.ts';
 import { stateText } from '../../../src/lib/reports/folder-state-text.ts';
 import type { Context } from '../line/context.ts';
 import type { Screen } from '../print/screen.ts';
@@ -96,9 +96,14 @@ export async function restoreFolder(
     },
   );
   for (const warning of done.warnings) screen.warn(warning);
-  if (screen.isJson) return screen.json(done);
-  screen.line(restoreSummary(done, formatBytes));
-  if (!overwrite && path !== undefined && done.added === 0 && done.warnings.length === 0)
+  if (screen.isJson) screen.json(done);
+  else screen.line(restoreSummary(done, formatBytes));
+  const failure = restoreFailure(done);
+  if (failure !== null)
+    throw new CliError(failure, {
+      hint: `To get one of them, run \`kith backups:download ${backup} --folder ${folder} --path PATH\``,
+    });
+  if (!screen.isJson && !overwrite && path !== undefined && done.added === 0 && done.warnings.length === 0)
     screen.note('To replace the files that are there, add --overwrite');
 }
 

@@ -11,6 +11,12 @@ export function restoreSummary(
   return `Added ${files}${replaced > 0 ? ` and replaced ${replaced}` : ''} on ${peer.name} (${formatBytes(bytes)}).`;
 }
 
+/** Null if the restore is complete. */
+export function restoreFailure({ failed = 0 }: FolderRestoreResource): string | null {
+  if (failed === 0) return null;
+  return `The restore is incomplete: the disk refused ${failed} ${failed === 1 ? 'file or folder' : 'files or folders'}`;
+}
+
 export function restoreProgress(
   { done_bytes: done, total_bytes: total, seconds_left: seconds }: FolderProgressResource,
   formatBytes: (bytes: number) => string,

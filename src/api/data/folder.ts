@@ -44,6 +44,10 @@ export type FolderRestoreResource = {
   readonly added: number;
   readonly replaced: number;
   readonly bytes: number;
+  /** What was not restored, with up to 100 paths for each reason. A folder stands for its contents. */
+  readonly skipped?: readonly { readonly path: string; readonly reason: string }[];
+  /** The number of entries that the disk has refused. Unless it is 0, the restore is incomplete. */
+  readonly failed?: number;
   readonly warnings: readonly string[];
 };
 

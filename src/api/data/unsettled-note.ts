@@ -14,11 +14,14 @@ export function unsettledNote(
   const newest = (snapshots?.list ?? []).filter(
     ({ volume }, at, all) => volume !== null && all.findIndex((each) => each.volume === volume) === at,
   );
-  const places = [{ volume: null, restic }, ...newest].flatMap(({ volume, restic: part }) => {
+  const all = [{ volume: null, restic }, ...newest, ...(snapshots?.folders ?? [])];
+  const places = all.flatMap((each) => {
+    const { volume, restic: part } = each;
     if (part?.unsettled === undefined) return [];
     const { count, paths } = part.unsettled;
     const app = view.apps.values().find(({ volumes }) => volume !== null && volumes.has(volume));
-    const where = volume && app ? ` in "${app.volumes.get(volume)?.name}" of "${app.name}"` : '';
+    const folder = 'name' in each ? ` in the host folder "${each.name}"` : '';
+    const where = volume && app ? ` in "${app.volumes.get(volume)?.name}" of "${app.name}"` : folder;
     const names = paths.map((path) => JSON.stringify(path)).join(', ') + andMore(count - paths.length);
     return `${count} ${count === 1 ? 'file' : 'files'}${where}${showsPaths ? ` (${names})` : ''}`;
   });

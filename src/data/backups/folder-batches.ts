@@ -1,111 +1,96 @@
 /* A host folder is restored in batches, each of which fits on the data disk on its way from restic to the folder. */
+import { isWithin } from '../../lib/limits/mount-paths.ts';
+import type { SavedEntry } from '../../lib/restores/saved-entry.ts';
 
 /** Begins the name of a file that a restore is still writing. Backups leave those out. */
 export const DRAFT_PREFIX = '.kith-restore-';
-/** restic gets each path as an argument, and compares every name that it passes with all of them. */
-const PATHS_MAX = 400;
-/** Bounds restic's memory, and the time in which the folder's helper must answer. */
-const FILES_MAX = 20_000;
+export const MARK_PREFIX = `${DRAFT_PREFIX}unfinished-`;
+/** Bounds the memory of restic and of the folder's helper, and the time in which that must answer. */
+const STEPS_MAX = 20_000;
 
-/** `path` is relative to the host folder. */
-export type SavedEntry = { readonly path: string; readonly isFolder: boolean; readonly bytes: number };
+/** Names the mark in a folder that the restore of this snapshot has not finished. */
+export function unfinishedMark(snapshot: string): string {
+  return MARK_PREFIX + snapshot.slice(0, 8);
+}
 
-/** A path of a folder stands for all that is in it. */
-export type Batch = { readonly paths: readonly string[]; readonly bytes: number };
+/** Paths are raw, and relative to the host folder. */
+type Placed = { readonly path: string; readonly entry: SavedEntry };
+export type FolderStep = Placed & {
+  readonly do: 'enter' | 'leave';
+  /** The restore makes this folder, or an interrupted one did. It gets its saved owner, mode and time. */
+  readonly isNew: boolean;
+  /** See src/lib/restores/files-together.ts. */
+  readonly isWhole: boolean;
+  /** On leaving: the steps since entering cover all that the backup has in it. */
+  readonly isAll?: boolean;
+};
+export type FileStep = Placed & {
+  readonly do: 'add';
+  readonly journals: readonly SavedEntry[];
+  readonly replaces: boolean;
+  /** Another name of the same file, which is in the host folder by now. */
+  readonly twin?: string;
+};
+export type Step = FolderStep | FileStep;
 
-export type AddedFiles = {
-  readonly added: number;
-  readonly replaced: number;
+export type Batch = {
+  readonly steps: readonly Step[];
+  /** What restic must stage. A folder stands for all that is in it. */
+  readonly paths: readonly string[];
+  /** The size of the files to fetch. */
   readonly bytes: number;
-  /** The entries that could not get their owner. */
-  readonly unowned: number;
-  /** The names that have a file or link where the backup has a folder, or the reverse. */
-  readonly blocked: number;
-  readonly firstBlocked: string | null;
+  /** The only file of this batch. It is too large to be staged. */
+  readonly large: FileStep | null;
 };
 
-export const NOTHING_ADDED: AddedFiles = {
-  added: 0,
-  replaced: 0,
-  bytes: 0,
-  unowned: 0,
-  blocked: 0,
-  firstBlocked: null,
-};
-
-type Wanted = { readonly path: string; readonly bytes: number };
-/** A folder whose entries are still arriving. They begin at `start` in the pending list. */
-type Open = { readonly path: string; readonly isWanted: boolean; start: number; isWhole: boolean };
-
-/** Names the wanted entries of a backup with few paths. Only a single file makes a batch exceed its limit. */
-export class BatchPlanner {
-  readonly #bytesMax: number;
-  readonly #batches: Batch[] = [];
-  readonly #open: Open[] = [{ path: '', isWanted: false, start: 0, isWhole: true }];
-  #pending: Wanted[] = [];
-  #pendingBytes = 0;
-  #pendingFiles = 0;
-
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
-  }
-
-  /** Each folder must come just before its contents. */
-  add({ path, isFolder, bytes }: SavedEntry, isWanted: boolean): void {
-    while (this.#open.length > 1 && !path.startsWith(`${this.#open.at(-1)?.path}/`)) this.#close();
-    if (isFolder) return void this.#open.push({ path, isWanted, start: this.#pending.length, isWhole: true });
-    if (!isWanted) return this.split();
-    if (this.#pendingBytes + bytes > this.#bytesMax || this.#pendingFiles === FILES_MAX) this.#flush();
-    this.#pendingFiles += 1;
-    this.#pending.push({ path, bytes });
-    this.#pendingBytes += bytes;
-    // A file that may not fit must not take others with it.
-    if (bytes > this.#bytesMax) this.#flush();
-  }
-
-  /** Notes that the open folders have an entry that is not wanted. */
-  split(): void {
-    for (const folder of this.#open) folder.isWhole = false;
-  }
-
-  finish(): readonly Batch[] {
-    while (this.#open.length > 0) this.#close();
-    this.#flush();
-    return this.#batches;
-  }
-
-  #close(): void {
-    const { path, isWanted, start, isWhole } = this.#open.pop() as Open;
-    if (!isWhole) return;
-    if (!isWanted && start === this.#pending.length) return this.split();
-    this.#pending.push({ path, bytes: sumOf(this.#pending.splice(start)) });
-  }
-
-  #flush(): void {
-    if (this.#pending.length === 0) return;
-    for (let at = 0; at < this.#pending.length; at += PATHS_MAX) {
-      const some = this.#pending.slice(at, at + PATHS_MAX);
-      this.#batches.push({ paths: some.map(({ path }) => path), bytes: sumOf(some) });
+/** Groups steps in their order, and names their files with few paths. */
+export async function* inBatches(
+  all: AsyncIterable<Step> | Iterable<Step>,
+  bytesMax: number,
+): AsyncGenerator<Batch> {
+  let [steps, bytes] = [[] as Step[], 0];
+  for await (const step of all) {
+    const more = fetchedBytes(step);
+    if (steps.length === STEPS_MAX || (steps.length > 0 && bytes + more > bytesMax)) {
+      yield { steps, paths: pathsOf(steps, null), bytes, large: null };
+      [steps, bytes] = [[], 0];
     }
-    for (const folder of this.#open) {
-      folder.isWhole &&= folder.start === this.#pending.length;
-      folder.start = 0;
+    if (step.do === 'add' && more > bytesMax) {
+      yield { steps: [step], paths: pathsOf([step], step), bytes: more, large: step };
+      continue;
     }
-    [this.#pending, this.#pendingBytes, this.#pendingFiles] = [[], 0, 0];
+    steps.push(step);
+    bytes += more;
   }
+  if (steps.length > 0) yield { steps, paths: pathsOf(steps, null), bytes, large: null };
 }
 
-export function sumOf(all: readonly { readonly bytes: number }[]): number {
-  return all.reduce((sum, { bytes }) => sum + bytes, 0);
+/** @param lost a folder that could not be made */
+export function isLost({ path }: Step, lost: string | null): boolean {
+  return lost !== null && (lost === '' || isWithin(lost, path));
 }
 
-export function addedTogether(a: AddedFiles, b: AddedFiles): AddedFiles {
-  return {
-    added: a.added + b.added,
-    replaced: a.replaced + b.replaced,
-    bytes: a.bytes + b.bytes,
-    unowned: a.unowned + b.unowned,
-    blocked: a.blocked + b.blocked,
-    firstBlocked: a.firstBlocked ?? b.firstBlocked,
-  };
+export function fetchedBytes(step: Step): number {
+  if (step.do !== 'add' || step.twin !== undefined) return 0;
+  return step.journals.reduce((sum, { bytes }) => sum + bytes, step.entry.bytes);
+}
+
+function pathsOf(steps: readonly Step[], large: FileStep | null): readonly string[] {
+  const [paths, fetched] = [[] as string[], new Set<string>()];
+  /** For each open folder, where its paths begin. Null if restic would stage more than is counted. */
+  const starts: (number | null)[] = [];
+  for (const step of steps) {
+    if (step.do === 'enter') starts.push(paths.length);
+    else if (step.do !== 'add') {
+      const start = starts.pop() ?? null;
+      if (step.isAll === true && start !== null && start < paths.length)
+        paths.splice(start, Infinity, step.path);
+    } else if (step.twin === undefined) {
+      const above = step.path.slice(0, -step.entry.name.length);
+      fetched.add(step.path);
+      for (const { name, bytes } of step === large ? step.journals : [step.entry, ...step.journals])
+        if (bytes > 0) paths.push(above + name);
+    } else if (!fetched.has(step.twin)) starts.fill(null);
+  }
+  return paths;
 }

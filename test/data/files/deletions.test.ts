@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { mustStandAlone } from '../../../agent/data/backups/browsing/must-stand-alone.ts';
+import { mustStandAlone } from '../../../agent/data/lib/must-stand-alone.ts';
 import { WatchedDisk } from '../../helpers/watched-disk.ts';
 
 test.for([
@@ -8,6 +8,7 @@ test.for([
   ['app.db-journal', 'app.db'],
   ['db/blog/posts.ibd', 'db/ibdata1'],
   ['db/base/1', 'db/PG_VERSION'],
+  ['code/.git/refs/heads/main', 'code/.git/HEAD'],
   ['index.wt', 'WiredTiger'],
 ] as const)('%s is not restored alone if the volume has %s', async ([path, marker]) => {
   await mustStandAlone(new WatchedDisk().dir, path);

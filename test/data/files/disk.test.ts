@@ -10,7 +10,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { archiveEntries } from '../../../agent/data/backups/browsing/backup-listings.ts';
 import { listFolder, packEntry, readEntry } from '../../../agent/data/backups/browsing/disk-files.ts';
 import { deleteEntry, renameEntry, undeleteEntry } from '../../../agent/data/backups/browsing/move-entry.ts';
-import { mustStandAlone } from '../../../agent/data/backups/browsing/must-stand-alone.ts';
+import { mustStandAlone } from '../../../agent/data/lib/must-stand-alone.ts';
 import {
   addMissing,
   mustAccept,
@@ -205,6 +205,7 @@ test.for([
   ['etc/conf', 'etc/PG_VERSION'],
 ] as const)('%s is neither deleted nor renamed if the volume has %s', async ([path, marker]) => {
   fs.writeFileSync(at(`volume/${marker}`), '');
+  fs.truncateSync(at('volume/etc/conf'), 4096);
   await expect(deleteEntry(target, path, at('trash'))).rejects.toThrow('database');
   await expect(renameEntry(target, path, 'new')).rejects.toThrow('database');
   await expect(renameEntry(target, 'new', path)).rejects.toThrow('database');

@@ -14,7 +14,7 @@ import { tarOutput } from '../../../lib/archives/folder-tar.ts';
 import { PACK_VOLUME } from '../../lib/volume-tar.ts';
 import { unlessMissing } from '../../../lib/files/disk.ts';
 import { O_PATH, pathIn, pathOf } from '../../lib/volume-files/handles.ts';
-import { SQLITE } from '../copies/unpack-copy.ts';
+import { SQLITE } from '../../../../src/lib/restores/files-together.ts';
 import type { Chunks } from '../parts.ts';
 import { DELETING } from '../../../lib/files/disk-copies.ts';
 

@@ -40,7 +40,6 @@ import { listFolder, packEntry, pin, readEntry } from './disk-files.ts';
 import { type FileRequest, type FindReply, LIST_MS, SILENCE_MS } from './file-service.ts';
 import { collectMatches, findOnDisk, lookUp, type OnFound } from './find-entries.ts';
 import { deleteEntry, renameEntry, undeleteEntry } from './move-entry.ts';
-import { mustStandAlone } from './must-stand-alone.ts';
 import { isWrapper } from './trash-wrappers.ts';
 import { addMissing, mustAccept, type WriteTarget, writeUpload } from './write-file.ts';
 
@@ -249,7 +248,6 @@ export class FileHost {
     const live = await this.#find(`volume.${into.volume}`);
     assert(live.kind === 'volume');
     if (path !== null) await this.#untilLeased(live);
-    if (path !== null) await mustStandAlone(this.#rootOf(live), path);
     return this.#change(into, () =>
       path === null
         ? restores.replaceAll(into, source.id, this.#allOf(source))

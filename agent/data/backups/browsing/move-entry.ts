@@ -11,7 +11,7 @@ import { parentsOf } from '../../lib/entry-in.ts';
 import { pathIn, pathOf } from '../../lib/volume-files/handles.ts';
 import { systemCall, unless } from '../../../lib/files/system-calls.ts';
 import { ANY_TYPE, journalsOf, pin } from './disk-files.ts';
-import { mustStandAlone } from './must-stand-alone.ts';
+import { mustStandAlone } from '../../lib/must-stand-alone.ts';
 import { inTrash, makeWrappers } from './trash-wrappers.ts';
 import type { WriteTarget } from './write-file.ts';
 
@@ -85,7 +85,7 @@ async function mustSpareDatabases(
   mustBeWriter();
   const { parent, name } = splitPath(path);
   await using folder = await pin(root, parent, ['folder']);
-  await mustStandAlone(root, shownOf(path), verb);
+  await mustStandAlone(root, shownOf(path), verb, false);
   const [journal] = await journalsOf(folder, name);
   if (journal === undefined) return;
   throw new PlatformError(

@@ -2,6 +2,7 @@ import { lstatSync } from 'node:fs';
 import { lstat, readdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncFileSystem } from '../../../../outside/replace.ts';
+import { databaseOf, isVacant, wholeKind } from '../../../../src/lib/restores/files-together.ts';
 import type { VolumeId } from '../../../../src/ids.ts';
 import { scheduledCopy } from '../../../../src/ledger/backups/copies.ts';
 import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups.ts';
@@ -10,11 +11,12 @@ import { unlessMissing } from '../../../lib/files/disk.ts';
 import { filesOf } from '../copies/unpack-copy.ts';
 import type { BackupParts } from '../parts.ts';
 import { type Restic, withRestic, locateSnapshot } from '../restic/restic.ts';
+import { digHoles } from '../restic/old-restic-holes.ts';
 import { includeFlag } from '../restic/patterns.ts';
 import type { FillFolder } from '../../../../src/interfaces/volumes.ts';
 
-/** A journal from another instant corrupts its database, and an old lock blocks its program. */
-const TRANSIENT = /(-(wal|shm|journal)|\.(lock|lck|pid))$/;
+/** An old lock blocks its program. */
+const LOCK = /\.(lock|lck|pid)$/;
 /** Keeps restic's command line below the kernel's limit. */
 const PATHS_MAX = 400;
 
@@ -56,6 +58,7 @@ export async function addDeletedFiles(
       for (let at = 0; at < paths.length; at += PATHS_MAX)
         await restic.run([...args, ...paths.slice(at, at + PATHS_MAX).map(includeFlag)]);
     });
+    await digHoles(scratch.path);
     await disarm(scratch.path);
   }
   if ((await readdir(scratch.path)).length === 0) return;
@@ -85,11 +88,17 @@ async function missingPaths(
 
 /** Names stay bytes, because they need not be UTF-8. */
 async function moveMissing(from: Buffer | string, into: Buffer | string): Promise<void> {
-  for (const entry of await readdir(from, { withFileTypes: true, encoding: 'buffer' })) {
+  const present = new Set(await readdir(into, 'latin1'));
+  if (wholeKind(String(into), (name) => present.has(name)) !== null && !isVacant(present)) return;
+  const entries = await readdir(from, { withFileTypes: true, encoding: 'buffer' });
+  // A database comes after its journals, so that a repeat brings those too.
+  for (const entry of entries.sort((a, b) => b.name.length - a.name.length)) {
+    const name = entry.name.toString('latin1');
+    const isUnfit = LOCK.test(name) || present.has(databaseOf(name) ?? '');
     const below = (folder: Buffer | string): Buffer =>
       Buffer.concat([Buffer.from(folder), Buffer.from('/'), entry.name]);
     const found = await unlessMissing(lstat(below(into)));
-    if (found === null && !TRANSIENT.test(String(entry.name))) await rename(below(from), below(into));
+    if (found === null && !isUnfit) await rename(below(from), below(into));
     else if (found?.isDirectory() === true && entry.isDirectory())
       await moveMissing(below(from), below(into));
   }

@@ -2,19 +2,18 @@ import { createReadStream } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { journalNames, SQLITE } from '../../../../src/lib/restores/files-together.ts';
 import type { VolumeId } from '../../../../src/ids.ts';
 import type { DataSource } from '../../../../src/interfaces/backups.ts';
 import type { FillFolder, Origin } from '../../../../src/interfaces/volumes.ts';
 import { notInBackup, PathAbsent, unpackArchive } from '../../lib/volume-tar.ts';
 import { entryIn } from '../../lib/entry-in.ts';
+import { hasJournal, isDatabase } from '../../lib/must-stand-alone.ts';
 import type { BackupParts } from '../parts.ts';
 import { restoreSnapshot } from '../restic/restore-snapshot.ts';
 import { readCopy, snapshotIn } from './read-copy.ts';
 import { removeTree } from '../../../lib/files/remove-tree.ts';
 import { isTarSnapshot } from '../restic/tar-snapshot.ts';
-
-/** A database opened with a journal from another instant is corrupt. https://www.sqlite.org/howtocorrupt.html */
-export const SQLITE = { magic: 'SQLite format 3\0', journals: ['-wal', '-journal'], index: '-shm' };
 
 /** Writes a volume's files straight from any copy. With `path`, it writes at least that file or folder. */
 export function filesOf(
@@ -56,9 +55,9 @@ export function pathOf(
     // Each reading of a mirror has another instant, so it is read only once.
     const isWhole = source.kind === 'live';
     await filesOf(parts, source, volume, isWhole ? null : path)(dir, onBytes);
-    const paths = await pathsWith(dir, path);
-    const journals = SQLITE.journals.map((suffix) => path + suffix).filter((each) => paths.includes(each));
-    for (const journal of isWhole ? [] : journals) {
+    const needsJournals =
+      !isWhole && ((await pathsWith(dir, path)).length > 1 || (await isDatabase(dir, path)));
+    for (const journal of needsJournals ? SQLITE.journals.map((suffix) => path + suffix) : []) {
       await using extra = await parts.volumes.restores.scratch();
       await filesOf(
         parts,
@@ -71,7 +70,7 @@ export function pathOf(
       if ((await entryIn(extra.path, journal)).tag === 'found')
         await rename(join(extra.path, journal), join(dir, journal));
     }
-    return paths;
+    return await pathsWith(dir, path);
   };
 }
 
@@ -80,7 +79,6 @@ export async function pathsWith(dir: string, path: string): Promise<readonly str
   const entry = await entryIn(dir, path);
   if (entry.tag !== 'found') throw notInBackup(path);
   if (!entry.stats.isFile()) return [path];
-  if ((await text(createReadStream(join(dir, path), { end: SQLITE.magic.length - 1 }))) !== SQLITE.magic)
-    return [path];
-  return ['', ...SQLITE.journals, SQLITE.index].map((suffix) => path + suffix);
+  const head = await text(createReadStream(join(dir, path), { end: SQLITE.magic.length - 1 }));
+  return head === SQLITE.magic || (await hasJournal(dir, path)) ? [path, ...journalNames(path)] : [path];
 }

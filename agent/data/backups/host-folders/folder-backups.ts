@@ -31,6 +31,7 @@ import {
   type FolderReading,
   type FolderRequest,
   folderService,
+  OLDER_RESTORE_FIELDS,
   progressReply,
   type ReadOrder,
   readingReply,
@@ -152,7 +153,7 @@ export class AgentFolderBackups implements FolderBackups {
       return await this.#read(asked, repository, job);
     }
     await this.#arrived(() => localPeer.view().folders.get(asked.name)?.get(localPeer.self));
-    if (asked.do === 'restore') return await this.#restore(asked);
+    if (asked.do === 'restore') return { ...OLDER_RESTORE_FIELDS, ...(await this.#restore(asked)) };
     const { calls, root } = await reachFolder(parts, asked.name);
     return asked.do === 'check' ? null : await calls.lookUp(root, asked.paths);
   }

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { volumePathShape } from '../../../../src/api/endpoints/backups.ts';
 import { rawPathShape } from '../../../../src/api/endpoints/files.ts';
+import { SKIP_REASONS } from '../../../../src/api/files/restore-tally.ts';
 import { folderSnapshotShape } from '../../../../src/ledger/backups/backup-bodies.ts';
 import { anyReply, type PeerService } from '../../../lib/peer-service/service.ts';
 import { LOOK_UP_PATHS_MAX } from '../browsing/file-service.ts';
@@ -43,11 +44,12 @@ export const restoreReply = z.object({
   added: z.number(),
   replaced: z.number(),
   bytes: z.number(),
-  unowned: z.number(),
-  blocked: z.number(),
-  firstBlocked: z.string().nullable(),
+  skipped: z.array(z.object({ path: z.string(), reason: z.enum(SKIP_REASONS) })).default([]),
+  failed: z.number().default(0),
   warnings: z.array(z.string()),
 });
+/** Agents below format 24 require these in that reply, and use none. */
+export const OLDER_RESTORE_FIELDS = { unowned: 0, blocked: 0, firstBlocked: null };
 
 export const progressReply = z
   .object({ doneBytes: z.number(), totalBytes: z.number().nullable(), elapsedMs: z.number() })

@@ -1,30 +1,43 @@
 /*
- * Lists the backup, finds what the folder lacks, and fetches only that. Each batch goes through a scratch folder on the
- * data disk (add-files.ts says why). The folder itself is the record of progress, so a repeated restore continues.
+ * Reads the backup's folders, finds what the host folder lacks, and fetches only that. Each batch goes through a scratch
+ * folder on the data disk (add-files.ts says why). The folder itself is the record of progress, so a repeated restore
+ * continues.
  */
-import { appendFileSync } from 'node:fs';
+import { createReadStream, createWriteStream } from 'node:fs';
 import { join } from 'node:path';
-import { rawOf } from '../../../../src/api/files/raw-path.ts';
+import { createInterface } from 'node:readline';
+import { pipeline } from 'node:stream/promises';
+import { rawOf, shownOf } from '../../../../src/api/files/raw-path.ts';
 import {
-  type AddedFiles,
-  addedTogether,
   type Batch,
-  NOTHING_ADDED,
-  type SavedEntry,
-  sumOf,
+  fetchedBytes,
+  inBatches,
+  isLost,
+  type Step,
+  unfinishedMark,
 } from '../../../../src/data/backups/folder-batches.ts';
+import type { Scope } from '../../../../src/api/files/folder-choices.ts';
+import {
+  failedCount,
+  newTally,
+  noteSkip,
+  type Tally,
+  warningsOf,
+} from '../../../../src/api/files/restore-tally.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { FolderRestore, RestoredFiles } from '../../../../src/interfaces/folder-backups.ts';
 import type { FolderBackup } from '../../../../src/ledger/backups/folder-backups.ts';
 import { largeSize } from '../../../../src/lib/text/large-size.ts';
-import { visibleText } from '../../../../src/lib/text/visible-text.ts';
 import { freeBytesOf, UNPACK_RESERVE_MIB } from '../../../lib/files/keep-room.ts';
 import { mayChangeOwners } from '../../../lib/processes/capabilities.ts';
 import { notInBackup } from '../../lib/volume-tar.ts';
 import type { BackupParts } from '../parts.ts';
 import { locateSnapshot, withRestic } from '../restic/restic.ts';
 import { restoreSnapshot } from '../restic/restore-snapshot.ts';
+import { SnapshotTrees } from '../restic/snapshot-trees.ts';
+import type { AddResult, AddState } from './add-files.ts';
 import { addLargeFile } from './large-file.ts';
+import { findTwins, planSteps } from './plan-steps.ts';
 import {
   folderFailure,
   mustBeMounted,
@@ -36,122 +49,147 @@ import {
 /** Each batch starts restic, which loads the repository's index. A slow share still takes one within the helper's hour. */
 const BATCH_BYTES_MAX = 8 * 1024 ** 3;
 const RESERVE_BYTES = UNPACK_RESERVE_MIB * 1024 ** 2;
-const LINES_AT_ONCE = 1_000;
 
 type Report = (doneBytes: number, totalBytes: number) => void;
+type Job = { readonly parts: BackupParts; readonly backup: FolderBackup; readonly folder: ReachedFolder };
+/** `twins` maps the inode of a file with several names to a name that the host folder has. */
+type Plan = { readonly file: string; readonly twins: Map<string, string> };
 
 export async function restoreFolder(
   parts: BackupParts,
   backup: FolderBackup,
-  asked: FolderRestore,
+  { name, path, overwrites }: FolderRestore,
   report: Report,
 ): Promise<RestoredFiles> {
-  const folder = await reachFolder(parts, asked.name);
-  return await whileMounted(parts, folder, (lost) =>
-    restore({ ...parts, closing: AbortSignal.any([parts.closing, lost]) }, backup, folder, asked, report),
-  ).catch((error: unknown) => Promise.reject(folderFailure(parts, asked.name, folder.root, error)));
-}
-
-async function restore(
-  parts: BackupParts,
-  backup: FolderBackup,
-  folder: ReachedFolder,
-  { path, overwrites }: FolderRestore,
-  report: Report,
-): Promise<RestoredFiles> {
-  const { root, calls } = folder;
-  await using notes = await parts.volumes.restores.scratch();
-  const listing = join(notes.path, 'listing');
-  await writeListing(parts, backup, path, listing);
-  const roomBytes = (await freeBytesOf(notes.path)) - RESERVE_BYTES;
-  const batchBytesMax = Math.min(BATCH_BYTES_MAX, Math.max(RESERVE_BYTES / 8, roomBytes / 2));
-  const batches = await calls.planRestore({ root, listing, path, overwrites, batchBytesMax });
-  if (!overwrites) await mustFit(parts, folder, batches);
-  const overwrite = overwrites && path !== null ? rawOf(path) : null;
-  const totalBytes = sumOf(batches);
-  const isNew =
-    parts.localPeer.view().folders.get(folder.name)?.get(parts.localPeer.self)?.isUnfilled === true;
-  let done = NOTHING_ADDED;
-  for (const { paths, bytes } of batches) {
-    const earlierBytes = done.bytes;
-    const onBytes = (fetched: number): void => report(earlierBytes + Math.min(fetched, bytes), totalBytes);
-    onBytes(0);
-    await using staged = await parts.volumes.restores.scratch();
-    const order = { staged: staged.path, root, overwrite };
-    // Only a pattern can name a file whose name is not UTF-8.
-    const large = bytes > batchBytesMax ? paths.find((each) => !each.includes('\uFFFD')) : undefined;
-    if (large === undefined)
-      await restoreSnapshot(parts, backup, { into: staged.path, path: null, only: paths, onBytes });
-    // The files would otherwise go into a bare mount point.
-    await mustBeMounted(parts, folder);
-    const adding =
-      large === undefined
-        ? calls.addFiles({ ...order, isNew })
-        : addLargeFile(parts, backup, large, calls, order, onBytes);
-    done = addedTogether(done, await adding);
-  }
-  return { ...done, warnings: [...warningsOf(parts, done)] };
-}
-
-/** A million entries would not fit into memory, and the folder's helper reads them. */
-async function writeListing(
-  parts: BackupParts,
-  backup: FolderBackup,
-  path: string | null,
-  file: string,
-): Promise<void> {
-  const { repository, id, folder } = locateSnapshot(backup);
-  const top = join('/', folder);
-  const above = path?.split('/').slice(0, -1) ?? [];
-  const entries = above.map((_, at): SavedEntry => ({
-    path: above.slice(0, at + 1).join('/'),
-    isFolder: true,
-    bytes: 0,
-  }));
-  const flush = (): void =>
-    appendFileSync(
-      file,
-      entries
-        .splice(0)
-        .map((each) => `${JSON.stringify(each)}\n`)
-        .join(''),
+  const folder = await reachFolder(parts, name);
+  const scope: Scope = { path: path === null ? null : rawOf(path), overwrites, leftOut: new Map() };
+  const tally = await whileMounted(parts, folder, (lost) => {
+    const closing = AbortSignal.any([parts.closing, lost]);
+    return restore({ parts: { ...parts, closing }, backup, folder }, scope, report);
+  }).catch((error: unknown) => Promise.reject(folderFailure(parts, name, folder.root, error)));
+  const { added, replaced, bytes, skipped, unowned } = tally;
+  const warnings = [...warningsOf(tally)];
+  if (unowned > 0 || (added + replaced > 0 && !mayChangeOwners()))
+    warnings.push(
+      `The agent on "${parts.name}" may not set owners there, so check who owns the restored files`,
     );
-  const seen = { hasPath: path === null };
-  await withRestic(parts, repository, parts.closing, (restic) =>
-    restic.list(['--no-lock', '--recursive', id, join(top, path ?? '')], (node) => {
-      seen.hasPath = true;
-      if (node.path === top || !['dir', 'file', 'symlink'].includes(node.type)) return;
-      entries.push({
-        path: node.path.slice(top.length + 1),
-        isFolder: node.type === 'dir',
-        bytes: node.size,
-      });
-      if (entries.length >= LINES_AT_ONCE) flush();
-    }),
-  );
-  if (!seen.hasPath) throw notInBackup(path ?? '/');
-  flush();
+  return { added, replaced, bytes, skipped, failed: failedCount(tally), warnings };
 }
 
-async function mustFit(
-  parts: BackupParts,
-  { name, root, calls }: ReachedFolder,
-  batches: readonly Batch[],
-): Promise<void> {
-  const [bytes, { freeBytes, totalBytes }] = [sumOf(batches), await calls.space(root)];
-  // Some FUSE programs report no size.
-  if (bytes <= freeBytes || totalBytes === 0) return;
+async function restore(job: Job, scope: Scope, report: Report): Promise<Tally> {
+  await using notes = await job.parts.volumes.restores.scratch();
+  let state: AddState = { tally: newTally(), lost: null, failed: null };
+  const plan = await writePlan(job, scope, state.tally, join(notes.path, 'steps'));
+  const totalBytes = await measure(job, plan);
+  const roomBytes = (await freeBytesOf(notes.path)) - RESERVE_BYTES;
+  const bytesMax = Math.min(BATCH_BYTES_MAX, Math.max(RESERVE_BYTES / 8, roomBytes / 2));
+  let doneBytes = 0;
+  const perform = async (steps: AsyncIterable<Step> | readonly Step[]): Promise<void> => {
+    for await (const batch of inBatches(steps, bytesMax)) {
+      const onBytes = (fetched: number): void =>
+        report(Math.min(doneBytes + Math.min(fetched, batch.bytes), totalBytes), totalBytes);
+      onBytes(0);
+      const result = await addBatch(job, batch, state, onBytes);
+      ({ state } = result);
+      doneBytes += batch.bytes;
+      await perform(result.unlinked.map(({ twin: _, ...step }) => step));
+    }
+  };
+  await perform(stepsOf(plan));
+  return state.tally;
+}
+
+/** A million steps would not fit into memory. */
+async function writePlan(
+  { parts, backup, folder }: Job,
+  scope: Scope,
+  tally: Tally,
+  file: string,
+): Promise<Plan> {
+  const { repository, id, folder: name } = locateSnapshot(backup);
+  const { localPeer, closing: signal } = parts;
+  const isNew = localPeer.view().folders.get(folder.name)?.get(localPeer.self)?.isUnfilled === true;
+  return await withRestic(parts, repository, signal, async (restic) => {
+    const trees = new SnapshotTrees(restic, id);
+    const top = await trees.open(name, scope.path);
+    if (scope.path !== null && (await trees.find(top, scope.path)) === null)
+      throw notInBackup(shownOf(scope.path));
+    const planning = { ...scope, ...folder, trees, tally, signal, mark: unfinishedMark(id) };
+    const inodes = new Set<string>();
+    async function* lines(): AsyncGenerator<string> {
+      for await (const step of planSteps(planning, { path: '', entry: top, isNew })) {
+        if (step.entry.inode !== undefined) inodes.add(step.entry.inode);
+        yield `${JSON.stringify(step)}\n`;
+      }
+    }
+    await pipeline(lines, createWriteStream(file));
+    // The user may overwrite a file because it is damaged, and then its other names are too.
+    if (inodes.size === 0 || scope.overwrites) return { file, twins: new Map() };
+    if (scope.path !== null) await trees.prefetch('/');
+    return { file, twins: await findTwins(planning, top, inodes) };
+  });
+}
+
+/** The first name of a file gets its content, and the others link to it. */
+async function* stepsOf({ file, twins }: Plan): AsyncGenerator<Step> {
+  const firsts = new Map(twins);
+  for await (const line of createInterface(createReadStream(file))) {
+    const step = JSON.parse(line) as Step;
+    const inode = step.do === 'add' && step.journals.length === 0 ? step.entry.inode : undefined;
+    const twin = inode === undefined ? undefined : firsts.get(inode);
+    if (inode !== undefined && twin === undefined) firsts.set(inode, step.path);
+    yield twin === undefined || step.do !== 'add' ? step : { ...step, twin };
+  }
+}
+
+/** Returns the bytes to fetch. Refuses files that fit the disk one by one but not together, which suggests the wrong disk. */
+async function measure({ parts, folder }: Job, plan: Plan): Promise<number> {
+  const freeBytes = await roomIn(folder);
+  let [totalBytes, neededBytes] = [0, 0];
+  for await (const step of stepsOf(plan)) {
+    totalBytes += fetchedBytes(step);
+    if (step.do !== 'add' || step.twin !== undefined || step.replaces) continue;
+    for (const { dataBytes } of [step.entry, ...step.journals])
+      if (dataBytes <= freeBytes) neededBytes += dataBytes;
+  }
+  if (neededBytes <= freeBytes) return totalBytes;
   throw new PlatformError(
     'disk_full',
-    `The folder "${name}" on "${parts.name}" lacks ${largeSize(bytes)} of files, but its disk has room for ${largeSize(freeBytes)}`,
+    `The folder "${folder.name}" on "${parts.name}" lacks ${largeSize(neededBytes)} of files, but its disk has room for ${largeSize(freeBytes)}`,
     { hint: 'Check that the right disk is mounted, or restore a part with --path' },
   );
 }
 
-function* warningsOf({ name: host }: BackupParts, done: AddedFiles): Generator<string> {
-  const more = (count: number): string => (count > 1 ? ` and ${count - 1} more` : '');
-  if (done.firstBlocked !== null)
-    yield `Skipped "${visibleText(done.firstBlocked)}"${more(done.blocked)}, where a file or link stands in place of a folder, or the reverse. Move it away, and restore again`;
-  if (done.unowned > 0 || (done.added + done.replaced > 0 && !mayChangeOwners()))
-    yield `The agent on "${host}" may not set owners there, so check who owns the restored files`;
+async function addBatch(
+  { parts, backup, folder }: Job,
+  { steps, paths, large }: Batch,
+  state: AddState,
+  onBytes: (bytes: number) => void,
+): Promise<AddResult> {
+  const { calls, root } = folder;
+  if (steps.every((step) => isLost(step, state.lost))) return { state, unlinked: [] };
+  // It would fill the disk for nothing. Only a try shows how much room a file with holes takes.
+  if (
+    large !== null &&
+    large.entry.dataBytes === large.entry.bytes &&
+    large.entry.bytes > (await roomIn(folder))
+  ) {
+    noteSkip(state.tally, large.path, 'no_room');
+    return { state: { ...state, failed: large.path }, unlinked: [] };
+  }
+  await using staged = await parts.volumes.restores.scratch();
+  if (paths.length > 0)
+    await restoreSnapshot(parts, backup, { into: staged.path, path: null, only: paths, onBytes });
+  // The files would otherwise go into a bare mount point.
+  await mustBeMounted(parts, folder);
+  const order = { staged: staged.path, root, steps, state, mark: unfinishedMark(locateSnapshot(backup).id) };
+  return await (large === null
+    ? calls.applySteps(order)
+    : addLargeFile(parts, backup, large.path, calls, order, onBytes));
+}
+
+async function roomIn({ calls, root }: ReachedFolder): Promise<number> {
+  const { freeBytes, totalBytes } = await calls.space(root);
+  // Some FUSE programs report no size.
+  return totalBytes === 0 ? Infinity : freeBytes;
 }

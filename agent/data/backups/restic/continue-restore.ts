@@ -25,11 +25,13 @@ import { PlatformError } from '../../../../src/errors.ts';
 import type { OnFilled } from '../../../../src/interfaces/volumes.ts';
 import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
 import { namesOf, unlessMissing } from '../../../lib/files/disk.ts';
+import { freeBytesOf } from '../../../lib/files/keep-room.ts';
 import { isPresent } from '../../../lib/files/is-present.ts';
 import { removeTree } from '../../../lib/files/remove-tree.ts';
 import { parentsOf } from '../../lib/entry-in.ts';
 import { notInBackup } from '../../lib/volume-tar.ts';
 import { type Restic, type StoredSnapshot, locateSnapshot } from './restic.ts';
+import { digHoles, restoreSparseFiles, VERSION_WITH_SPARSE } from './old-restic-holes.ts';
 import { includeFlag } from './patterns.ts';
 
 const selection = z.object({ folder: z.string(), name: z.string(), isPrefix: z.boolean() });
@@ -79,7 +81,9 @@ export async function continueRestore(
       .safeParse(await readJson(donePath)).data ?? 0;
   const extent = { totalBytes: bytesOf(pieces), skippedBytes: bytesOf(pieces.slice(0, done)) };
   for (let bytesMax = BATCH_BYTES_MIN; done < pieces.length;) {
-    const batch = takeBatch(pieces.slice(done), bytesMax);
+    const lacksHoles = restic.version < VERSION_WITH_SPARSE;
+    const fullBytesMax = lacksHoles ? (await freeBytesOf(work)) / 2 : Infinity;
+    const batch = takeBatch(pieces.slice(done), Math.min(bytesMax, fullBytesMax));
     const selections = batch.flatMap((piece) => piece.selections);
     const [before, bytes, began] = [bytesOf(pieces.slice(0, done)), bytesOf(batch), performance.now()];
     let fetched = 0;
@@ -90,11 +94,13 @@ export async function continueRestore(
     const isUntouched = async (): Promise<boolean> => !(await removeSelected(root, selections));
     afterRead(0);
     await removeSelected(root, selections);
-    await restore(
-      [`--target=${tree}`, ...selections.map((each) => flagOf(folder, each))],
-      afterRead,
-      isUntouched,
-    );
+    const paths = selections.map((each) => each.folder + each.name);
+    const mayNotFit = bytes > fullBytesMax && selections.every(({ isPrefix }) => !isPrefix);
+    if (!mayNotFit || !(await restoreSparseFiles(restic, backup, root, paths, afterRead))) {
+      const flags = selections.map((each) => flagOf(folder, each));
+      await restore([`--target=${tree}`, ...flags], afterRead, isUntouched);
+      if (lacksHoles) for (const path of await findSelected(root, selections, false)) await digHoles(path);
+    }
     if (!isPresent(root)) throw notInBackup('/');
     await syncFileSystem(tree);
     done += batch.length;
@@ -153,21 +159,24 @@ function flagOf(top: string, { folder, name, isPrefix }: Selection): string {
 
 /** Returns whether there was anything to remove. It also makes the folders above writable, until restic sets their modes. */
 async function removeSelected(root: string, selections: readonly Selection[]): Promise<boolean> {
-  const left = selections.some(({ name }) => name === '')
-    ? [root].filter(isPresent)
-    : await findSelected(root, selections);
+  const left = await findSelected(root, selections, true);
   for (const path of left) await removeTree(path);
   return left.length > 0;
 }
 
-async function findSelected(root: string, selections: readonly Selection[]): Promise<readonly string[]> {
+async function findSelected(
+  root: string,
+  selections: readonly Selection[],
+  unlocks: boolean,
+): Promise<readonly string[]> {
+  if (selections.some(({ name }) => name === '')) return [root].filter(isPresent);
   const paths: string[] = [];
   for (const [folder, group] of Map.groupBy(selections, (each) => each.folder)) {
     for (const parent of ['', ...parentsOf(`${folder}name`)]) {
       const found = await unlessMissing(lstat(join(root, parent)));
       if (found === null) break;
       if (!found.isDirectory()) throw new Error(`The backup has "${parent}" both as a folder and as a file`);
-      if ((found.mode & 0o700) !== 0o700) await chmod(join(root, parent), found.mode | 0o700);
+      if (unlocks && (found.mode & 0o700) !== 0o700) await chmod(join(root, parent), found.mode | 0o700);
     }
     for (const entry of await namesOf(join(root, folder)))
       if (group.some(({ name, isPrefix }) => (isPrefix ? entry.startsWith(name) : entry === name)))

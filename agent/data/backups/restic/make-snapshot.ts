@@ -1,8 +1,10 @@
 import { snapshotsBy } from '../../../../src/data/backups/snapshot-parents.ts';
+import { withUnsettled } from '../../../../src/data/backups/unsettled-files.ts';
 import type { StillResult } from '../../../../src/interfaces/still-trees.ts';
 import type { VolumeRef } from '../../../../src/interfaces/volumes.ts';
-import type { BackupFile, BackupRun } from '../../../../src/ledger/backups/backup-types.ts';
+import type { BackupFile, BackupRun, UnsettledFiles } from '../../../../src/ledger/backups/backup-types.ts';
 import { withoutOthersPoints } from '../../../../src/ledger/backups/point-schedules.ts';
+import { DatabaseWatch } from '../host-folders/database-watch.ts';
 import type { BackupParts } from '../parts.ts';
 import type { BackupJob } from '../running-backups.ts';
 import type { Repository } from './repository-files.ts';
@@ -15,6 +17,8 @@ import { whenUnlocked } from './when-unlocked.ts';
 
 /** Earlier versions cannot open a compressed repository. */
 const VERSION_WITH_COMPRESSION = 14;
+/** A repeat reads only what has changed, but looks at every file. */
+const LIVE_ATTEMPTS_MAX = 3;
 
 /**
  * A volume, a folder that nothing changes, or a folder that others may change and that is read as it comes.
@@ -60,7 +64,7 @@ export function makeSnapshot(
     );
     const earlier = isVolume && ref.isRepeat === true && parent === last?.file ? (parent ?? null) : null;
     const { result, unsettled = result.unread } = await whenUnlocked(files, job.signal, () =>
-      read(parts, series, ref, earlier, job.signal),
+      read(parts, restic, series, ref, earlier, job.signal),
     );
     series.keep(result.id);
     return {
@@ -76,6 +80,7 @@ export function makeSnapshot(
 
 async function read(
   { stillTrees }: BackupParts,
+  restic: Restic,
   series: SnapshotSeries,
   source: SnapshotSource,
   earlier: BackupFile | null,
@@ -85,11 +90,11 @@ async function read(
   // Only the blobs have a parent. Their names follow from their content, and their links change their ctimes.
   if (typeof source === 'string')
     return { result: await series.backUp({ folder: source, at, ignoresCtime: true, signal }) };
-  if ('live' in source) return { result: await series.backUp({ folder: source.live, at, signal }, source) };
-  const { sha256: id, bytes, restic } = earlier ?? {};
+  if ('live' in source) return { result: await readLive(restic, series, source, signal) };
+  const { sha256: id, bytes, restic: saved } = earlier ?? {};
   const same =
-    id && bytes !== undefined && restic
-      ? { id, bytes, folder: restic.folder, files: 0, unread: undefined }
+    id && bytes !== undefined && saved
+      ? { id, bytes, folder: saved.folder, files: 0, unread: undefined }
       : null;
   return await stillTrees.read(source, {
     ...(same && { ifUnchanged: (treeAt) => ({ ...same, at: treeAt }) }),
@@ -98,6 +103,26 @@ async function read(
     filesIn: ({ files }) => files,
     signal,
   });
+}
+
+/** Repeats the reading while it tears a database. The result's `unread` lists those that the last attempt has torn. */
+async function readLive(
+  restic: Restic,
+  series: SnapshotSeries,
+  source: LiveFolder,
+  signal: AbortSignal,
+): Promise<MadeSnapshot> {
+  for (let attempt = 1; ; attempt += 1) {
+    const [watch, unread] = [new DatabaseWatch(source.live), new Set<string>()];
+    const made = await series.backUp(
+      { folder: source.live, at: Date.now(), signal },
+      { ...source, onRead: (path) => watch.onRead(path), onUnread: (path) => void unread.add(path) },
+    );
+    const torn = await watch.torn(restic, made.id, made.folder);
+    if (torn.length > 0 && attempt < LIVE_ATTEMPTS_MAX) continue;
+    for (const path of unread) source.onUnread?.(path);
+    return { ...made, unread: torn.reduce<UnsettledFiles | undefined>(withUnsettled, undefined) };
+  }
 }
 
 async function create(parts: BackupParts, restic: Restic): Promise<void> {

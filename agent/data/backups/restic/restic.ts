@@ -105,6 +105,8 @@ export async function mustHaveRestic({ name }: BackupParts): Promise<number> {
 export class Restic {
   readonly version: number;
   readonly files: RepositoryFiles;
+  /** The folder with the caches of all repositories. */
+  readonly cache: string;
   readonly #parts: BackupParts;
   readonly #repository: Repository;
   readonly #signal: AbortSignal;
@@ -112,6 +114,7 @@ export class Restic {
   constructor(parts: BackupParts, repository: Repository, version: number, signal: AbortSignal) {
     this.version = version;
     this.files = openFiles(parts, repository, signal);
+    this.cache = parts.resticWorkspace.cache;
     this.#parts = parts;
     this.#repository = repository;
     this.#signal = signal;

@@ -1,6 +1,7 @@
 import { chmod, lstat, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncFileSystem } from '../../../../outside/replace.ts';
+import { rawOf } from '../../../../src/api/files/raw-path.ts';
 import { disarm } from '../../../lib/archives/folder-tar.ts';
 import { notInBackup, unpackArchive } from '../../lib/volume-tar.ts';
 import { RoomKeeper } from '../../../lib/files/keep-room.ts';
@@ -10,16 +11,18 @@ import { ResticDamage } from './run-restic.ts';
 import { isTarSnapshot, readTarSnapshot } from './tar-snapshot.ts';
 import { type RunRestore, continueRestore } from './continue-restore.ts';
 import type { OnFilled } from '../../../../src/interfaces/volumes.ts';
-import { includeFlag } from './patterns.ts';
+import { digHoles, VERSION_WITH_SPARSE } from './old-restic-holes.ts';
+import { literalPattern, rawArgument } from './patterns.ts';
 
-const VERSION_WITH_SPARSE = 15;
+/** restic gets each path as an argument, and compares every name that it passes with all of them. */
+const PATHS_MAX = 400;
 
 export type SnapshotRestore = {
   /** An empty folder on the data disk. The volume's root takes its place. */
   readonly into: string;
   /** The only file or folder to restore, relative to the volume's root. */
   readonly path: string | null;
-  /** Limits a restore without `path` to these. One that the backup lacks is skipped. */
+  /** Limits a restore without `path` to these raw paths. One that the backup lacks is skipped. */
   readonly only?: readonly string[];
   readonly onBytes?: OnFilled | undefined;
   /** See `FillFolder`. Only the restore of a whole volume uses it. */
@@ -45,11 +48,15 @@ export async function restoreSnapshot(
       fetched += bytes;
       onBytes?.(fetched);
     };
-    const args = [
-      `--target=${into}`,
-      ...(path === null ? only : [path]).map((each) => includeFlag(join('/', folder, join('/', each)))),
-    ];
-    await restore(args, afterRead, async () => !(await exists(join(into, folder))));
+    const flags = (path === null ? only : [rawOf(path)]).map((each) =>
+      rawArgument(`--include=${literalPattern(join('/', rawOf(folder), join('/', each)))}`),
+    );
+    do {
+      const args = [`--target=${into}`, ...flags.splice(0, PATHS_MAX)];
+      await restore(args, afterRead, async () => !(await exists(join(into, folder))));
+    } while (flags.length > 0);
+    // The files of `only` are copied once more, with their holes.
+    if (restic.version < VERSION_WITH_SPARSE && only.length === 0) await digHoles(into);
   };
   // Data is compressed and stored once, so the bytes fetched say little about the bytes written.
   await new RoomKeeper(continues ? work : into).watch((full) => {

@@ -23,6 +23,10 @@ const report = z.object({
   total_files_processed: z.number().optional(),
 });
 
+/** With `--verbose`, restic prints such a line for each of a million files, so most are not parsed. */
+const [FILE_REPORT, UNCHANGED] = ['{"message_type":"verbose_status"', '"action":"unchanged"'];
+const readFile = z.object({ action: z.enum(['new', 'modified']), item: z.string() });
+
 export type LiveFolder = {
   readonly live: string;
   readonly flags?: readonly string[];
@@ -30,6 +34,8 @@ export type LiveFolder = {
   readonly isConfined?: boolean;
   /** Gets each path that vanished or could not be read, relative to the folder. */
   readonly onUnread?: (path: string) => void;
+  /** Gets each new or changed file once restic has read it, relative to the folder. */
+  readonly onRead?: (path: string) => void;
 };
 type Parent = { readonly id: BlobId; readonly folder: string | undefined; readonly at: number | null };
 export type MadeSnapshot = {
@@ -84,6 +90,7 @@ export class SnapshotSeries implements AsyncDisposable {
       ...(tree.ignoresCtime === true ? ['--ignore-ctime'] : []),
       ...(tree.bytes !== undefined && restic.version >= VERSION_WITH_NO_SCAN ? ['--no-scan'] : []),
       ...(live?.flags ?? []),
+      ...(live?.onRead === undefined ? [] : ['--verbose']),
     ];
     const seen: { id?: BlobId; bytes?: number; files?: number; progress?: number; unread?: UnsettledFiles } =
       {};
@@ -105,6 +112,13 @@ export class SnapshotSeries implements AsyncDisposable {
           return beforeWrite(file, bytes);
         },
         onLine(line) {
+          if (line.startsWith(FILE_REPORT)) {
+            const path = line.includes(UNCHANGED)
+              ? undefined
+              : readFile.safeParse(jsonOrNull(line)).data?.item;
+            if (path?.endsWith('/') === false) live?.onRead?.(path.slice(paths.top.length + 2));
+            return true;
+          }
           const { data } = report.safeParse(jsonOrNull(line));
           if (data === undefined) return false;
           const before = seen.progress;

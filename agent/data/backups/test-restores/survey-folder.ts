@@ -1,6 +1,6 @@
 import { open, opendir } from 'node:fs/promises';
 import { Survey } from '../../../../src/data/backups/test-restores/survey.ts';
-import { SQLITE } from '../copies/unpack-copy.ts';
+import { SQLITE } from '../../../../src/lib/restores/files-together.ts';
 
 /** Surveys restored files, and follows no link. Nothing may change the folder meanwhile. */
 export async function surveyFolder(root: string, signal: AbortSignal): Promise<Survey> {
