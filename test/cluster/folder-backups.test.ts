@@ -115,6 +115,29 @@ test('only a named path is overwritten', async () => {
   ]);
 });
 
+test(
+  'an entry that the disk refuses is named, and the command fails after the rest',
+  { tags: ['root'] },
+  async () => {
+    for (const path of ['film.mp4', '2025/dog.jpg']) fs.rmSync(at(path));
+    execFileSync('chattr', ['+i', at('2025')]);
+    using _ = { [Symbol.dispose]: () => execFileSync('chattr', ['-i', at('2025')]) };
+    const { status, stdout } = await ash.tryKith([
+      'backups:restore',
+      await lastId(),
+      '--folder',
+      'photos',
+      '--json',
+    ]);
+    expect(status).toBe(1);
+    expect(JSON.parse(stdout)).toMatchObject({
+      added: 1,
+      failed: 1,
+      skipped: [{ path: '2025/dog.jpg', reason: 'denied' }],
+    });
+  },
+);
+
 test('a restore follows no link out of the folder', async () => {
   fs.mkdirSync(outside);
   fs.renameSync(at('2025'), at('moved'));

@@ -39,6 +39,8 @@ export type Tally = {
   readonly counts: Partial<Record<SkipReason, number>>;
   /** The new paths of journals that lay where a missing database was restored. */
   readonly strays: string[];
+  /** The replaced databases that had a journal, and so may be open. */
+  readonly inUse: string[];
 };
 
 /** For each reason. All of them must fit into one reply between peers. */
@@ -47,7 +49,17 @@ const LISTED_LENGTH_MAX = 300;
 const NAMED_MAX = 10;
 
 export function newTally(): Tally {
-  return { added: 0, replaced: 0, bytes: 0, unowned: 0, unlinked: 0, skipped: [], counts: {}, strays: [] };
+  return {
+    added: 0,
+    replaced: 0,
+    bytes: 0,
+    unowned: 0,
+    unlinked: 0,
+    skipped: [],
+    counts: {},
+    strays: [],
+    inUse: [],
+  };
 }
 
 export function noteSkip({ skipped, counts }: Tally, rawPath: string, reason: SkipReason): void {
@@ -62,7 +74,7 @@ export function failedCount({ counts }: Tally): number {
   return SKIP_REASONS.reduce((sum, reason) => sum + (reason in FAILURES ? (counts[reason] ?? 0) : 0), 0);
 }
 
-export function* warningsOf({ skipped, counts, strays, unlinked }: Tally): Generator<string> {
+export function* warningsOf({ skipped, counts, strays, inUse, unlinked }: Tally): Generator<string> {
   for (const [reason, group] of Map.groupBy(skipped, (each) => each.reason)) {
     const paths = group.map(({ path }) => path);
     const verb = reason in FAILURES ? 'Could not restore' : 'Skipped';
@@ -70,8 +82,10 @@ export function* warningsOf({ skipped, counts, strays, unlinked }: Tally): Gener
   }
   if (strays.length > 0)
     yield `Journals of missing databases would have damaged the restored ones. They are now ${named(strays.map(shownOf), strays.length)}`;
+  if (inUse.length > 0)
+    yield `Restart any program that has ${named(inUse.map(shownOf), inUse.length)} open. Until then it uses the replaced database, and loses what it writes`;
   if (unlinked > 0)
-    yield `${unlinked === 1 ? 'A hard link is now a separate file' : `${unlinked} hard links are now separate files`}, because the disk could not link them`;
+    yield `The disk refused hard links, so ${unlinked} ${unlinked === 1 ? 'name has its' : 'names have their'} own copy of a file`;
 }
 
 function named(paths: readonly string[], count: number): string {

@@ -21,6 +21,8 @@ export type FolderStep = Placed & {
   readonly isNew: boolean;
   /** See src/lib/restores/files-together.ts. */
   readonly isWhole: boolean;
+  /** The drafts that a killed restore has left in it. */
+  readonly drafts?: readonly string[];
   /** On leaving: the steps since entering cover all that the backup has in it. */
   readonly isAll?: boolean;
 };

@@ -14,7 +14,7 @@ const PAGE_BYTES_MIN = 512;
 const SERVER_MARKS = ['ibdata1', 'PG_VERSION', 'WiredTiger'];
 /** git itself knows a bare repository by these. */
 const REPOSITORY_MARKS = ['HEAD', 'objects', 'refs'];
-const SETTINGS = /\.(?:conf|cnf|pem|crt|key)$|(?:^|\/)\.git\/(?:config|hooks\/[^/]+)$/;
+const SETTINGS = /\.(?:conf|cnf|pem|crt|key)$|\.git\/(?:config|hooks\/[^/]+)$/;
 /** The first bytes of a log, of a rollback journal, of a cleared one, and of an index. https://www.sqlite.org/fileformat.html */
 const JOURNAL_HEADS = /^(?:377f068[23]|d9d505f9|00000000|18e22d00)?$/;
 

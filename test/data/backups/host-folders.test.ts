@@ -109,7 +109,7 @@ test.for<Files>([{}, { 'a.db-wal': OLD_LOG }])(
   async (log) => {
     const saved = { 'a.db': OLD_DB, ...log };
     await using dir = await folders(saved, { 'a.db': NEW_DB, 'a.db-wal': NEW_LOG, 'a.db-journal': NEW_LOG });
-    await dir.restore('a.db', true);
+    expect(await dir.restore('a.db', true)).toMatchObject({ inUse: ['a.db'] });
     expect(dir.all()).toEqual(saved);
   },
 );
@@ -174,6 +174,12 @@ test.for(WHOLES)('a repeat finishes %s after a cut at any step', async ([, , sav
     expect(dir.all()).toEqual(saved);
     for (const path of fs.readdirSync(dir.root)) expect(fs.statSync(join(dir.root, path)).mtimeMs).toBe(0);
   }
+});
+
+test('a repeat removes the draft of a file that had already got its name', async () => {
+  await using dir = await folders({ a: 'saved' }, { a: 'saved', '.kith-restore-0123456789abcdef': 'saved' });
+  await dir.restore();
+  expect(dir.all()).toEqual({ a: 'saved' });
 });
 
 test('another backup does not finish a half-restored repository', async () => {

@@ -161,7 +161,11 @@ async function orSkip({ state }: Work, { path }: Step, act: () => Promise<void>)
   }
 }
 
-async function enter(work: Work, { path, entry, isNew, isWhole }: FolderStep): Promise<void> {
+async function enter(work: Work, { path, entry, isNew, isWhole, drafts = [] }: FolderStep): Promise<void> {
+  for (const name of drafts) {
+    await using littered = await mustOpen(work, path);
+    await unlessRefused(remove(pathIn(littered.fd, name)));
+  }
   if (!isNew && !isWhole) return;
   if (path !== '') {
     await using above = await mustOpen(work, splitPath(path).parent);
@@ -338,6 +342,7 @@ async function takeNames(work: Work, folder: FileHandle, step: FileStep): Promis
   const old = entry.type === 'file' && mayBeDatabase(entry.bytes) ? await journalsAt(folder, entry.name) : [];
   if (old.length + journals.length > 0) {
     if (replaces) await remove(place);
+    if (replaces && old.length > 0) work.state.tally.inUse.push(step.path);
     await unlessRefused(folder.sync());
     for (const name of old) await clearJournal(work, folder, step, name);
     for (const { name } of journals) await takeFreeName(draftOf(folder, name), pathIn(folder.fd, name));

@@ -7,7 +7,7 @@ import {
   type WholeKind,
   wholeKind,
 } from '../../../../src/lib/restores/files-together.ts';
-import { MARK_PREFIX, type Step } from '../../../../src/data/backups/folder-batches.ts';
+import { DRAFT_PREFIX, MARK_PREFIX, type Step } from '../../../../src/data/backups/folder-batches.ts';
 import { chooseEntries, type Present, type Scope } from '../../../../src/api/files/folder-choices.ts';
 import { noteSkip, type Tally } from '../../../../src/api/files/restore-tally.ts';
 import type { SavedEntry } from '../../../../src/lib/restores/saved-entry.ts';
@@ -56,7 +56,12 @@ export async function* planSteps(
     isWhole: kind !== null && closed === null && isAsked,
   };
   const isOpen = closed === null || (plan.path !== null && !isAsked && isSetting(plan.path));
-  if (isOpen) yield { do: 'enter', ...step };
+  const drafts = [...present.values()]
+    .filter(
+      ({ name, type }) => type !== 'folder' && name.startsWith(DRAFT_PREFIX) && !name.startsWith(MARK_PREFIX),
+    )
+    .map(({ name }) => name);
+  if (isOpen) yield { do: 'enter', ...step, ...(drafts.length > 0 && { drafts }) };
   let covered = 0;
   for (const choice of chooseEntries(path, saved, present, plan)) {
     const isNamedSetting = choice.path === plan.path && choice.do === 'add' && isSetting(choice.path);
