@@ -10,6 +10,7 @@ import { answers } from '../cluster/apps.ts';
 import { useCluster, WAIT_MS } from '../cluster/cluster.ts';
 import { copiesOf, deployNotes } from '../cluster/trashed-data-story.ts';
 import { useDashboard } from './dashboard.ts';
+import { PostgresProcess, query } from '../data/addons/postgres-process.ts';
 import { findMachineWords } from './machine-words.ts';
 
 const SOON = { timeout: WAIT_MS, interval: 200 };
@@ -147,4 +148,39 @@ test('adds the first database with its server, and promotes the follower', { tag
 
 test('no page shows the machine words of the API', { timeout: 10 * WAIT_MS }, async () => {
   expect(await findMachineWords(ui, ['notes'])).toEqual([]);
+});
+
+test('asks about the tables that a dump lacks, and undoes its load', { tags: ['postgresql'] }, async () => {
+  await using server = await PostgresProcess.start();
+  await query(server.url, 'CREATE TABLE cats ()');
+  const dump = execFileSync('pg_dump', ['--format=custom', server.url]);
+  await ui.send('POST', '/apps', { name: 'pets' });
+  await ui.ash.kith(['addons:create', 'kith-postgresql', '--name', 'rows', '--wait', '-a', 'pets']);
+  await ui.ash.kith(['pg:psql', '-c', 'CREATE TABLE dogs ()', '-a', 'pets']);
+  const tables = async () => Object.keys(await ui.send<object>('GET', '/kith/addons/rows/counts'));
+  await ui.go('apps/pets/data');
+  await ui.button('Load a dump into rows').click();
+  await ui.page
+    .getByLabel('Dump', { exact: true })
+    .setInputFiles({ name: 'cats.dump', mimeType: 'application/octet-stream', buffer: dump });
+  await ui.page
+    .locator('dialog[open]')
+    .getByLabel(/to confirm/)
+    .fill('rows');
+  await expect(ui.submit('Load')).rejects.toThrow(/public\.dogs.*choose whether to drop/s);
+  await ui.fillIn({ 'Tables that the dump lacks': 'Drop them' });
+  await ui.button('Load').click();
+  await ui.sees("has the dump's data", 'dialog[open]');
+  expect(await tables()).toEqual(['public.cats']);
+  await ui.page.reload();
+  await ui.page
+    .locator('tr, li', { hasText: 'Database before a restore' })
+    .locator(ui.page.getByRole('button', { name: /^Restore copy/ }))
+    .click();
+  await ui.page
+    .locator('dialog[open]')
+    .getByLabel(/to confirm/)
+    .fill('pets');
+  await ui.submit('Restore');
+  expect(await tables()).toEqual(['public.dogs']);
 });

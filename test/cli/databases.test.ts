@@ -1,12 +1,14 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
+import { runCli } from '../../cli/lib/line/run-cli.ts';
 import { findSqlFiles, packSqlFiles } from '../../cli/lib/data/databases/sql-files.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
-import { runKith } from './run-kith.ts';
+import { fakeWorld, runKith } from './run-kith.ts';
 import { StubApi } from './stub-api.ts';
 
 const PASSWORD = 'p@ss word';
@@ -261,4 +263,28 @@ test('an interrupted dump leaves no file, and a complete one is readable only by
   expect((await runKith(words, { env })).status).toBe(0);
   expect(readFileSync(join(dir.path, 'x.dump'), 'utf8')).toBe('whole');
   expect((await runKith(words, { env })).stderr).toContain('it already exists');
+});
+
+test.each([
+  ['drop', ['dump', 'data']],
+  ['keep', ['dump', 'dump?reset=false']],
+  ['yes', ['dump']],
+])('pg:backups:restore takes the answer "%s" about tables that the dump lacks', async (answer, sent) => {
+  const { api, env } = await stub();
+  await using dir = await tempDir();
+  const file = join(dir.path, 'dump');
+  writeFileSync(file, 'PGDMP');
+  const path = `PUT /kith/addons/${POSTGRES.id}/`;
+  api.on('GET /apps/blog/addons', [POSTGRES]).on(`${path}*`, (request, response) => {
+    const isOpen = request.path.endsWith('/dump');
+    response.writeHead(isOpen ? 423 : 200, { 'content-type': 'application/json' });
+    response.end(JSON.stringify(isOpen ? { id: 'confirmation_required', message: 'It lacks "cats"' } : {}));
+  });
+  const world = fakeWorld({ env });
+  const stdin = Object.assign(new PassThrough(), { isTTY: true });
+  stdin.write(`${answer}\n`);
+  const status = await runCli(['pg:backups:restore', file, '--confirm', 'blog'], { ...world, stdin });
+  expect(world.text('stderr')).toContain('It lacks "cats"');
+  expect(api.asked.filter((each) => each.startsWith(path))).toEqual(sent.map((each) => path + each));
+  expect(status).toBe(answer === 'yes' ? 1 : 0);
 });

@@ -311,6 +311,8 @@ test('names the right that an administrator needs to dump forced row security', 
   const addon = await postgresAddon(server.urlOf('maker', 'x'));
   await addon.sql('CREATE TABLE s (); ALTER TABLE s ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY');
   await expect(addon.dump()).rejects.toMatchObject({ hint: expect.stringContaining('"maker" BYPASSRLS') });
+  const archive = pgDump(new URL(new URL(addon.url).pathname, server.url).href);
+  expect(await addon.restore(archive)).toEqual([expect.stringContaining('BYPASSRLS')]);
 });
 
 test('edits an archive whose table of contents is only partly known', () => {

@@ -99,7 +99,7 @@ test(
 );
 
 test(
-  "creates PostGIS beside an app's functions for a backup, but not for an upload",
+  "creates PostGIS only if the restore drops the app's functions first",
   { tags: ['postgis'] },
   async () => {
     const [source, target] = [await newAddon(), await newAddon()];
@@ -108,6 +108,6 @@ test(
     const dump = await source.dump();
     await expect(target.restore(dump)).rejects.toThrow('beside your');
     await target.refill(dump);
-    expect(await target.sql('SELECT mine(), postgis_version()')).toHaveLength(1);
+    expect(await target.sql('SELECT postgis_version()')).toHaveLength(1);
   },
 );

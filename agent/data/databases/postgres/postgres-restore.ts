@@ -21,7 +21,7 @@ import { localeOfDump } from '../../../../src/data/databases/postgres-locale.ts'
 import { PlatformError } from '../../../../src/errors.ts';
 import { adoptLocale, ANY_OBJECT } from './postgres-databases.ts';
 import { restoreDatabase, type PostgresPlace } from './postgres-programs.ts';
-import { PostgresServer } from './postgres-server.ts';
+import { findHiddenTable, PostgresServer } from './postgres-server.ts';
 
 export type Restore = Load & {
   readonly place: PostgresPlace;
@@ -124,8 +124,12 @@ export async function restoreAddon(
   };
   await run(contents.edited(edit, plan.added), 'none');
   const lacking = await finishSettings(restore, superuser, plan.settings, signal);
+  const hidden = superuser === null ? await findHiddenTable(place.url, signal) : undefined;
   return [
     ...plan.warnings,
+    ...(hidden === undefined
+      ? []
+      : [`${hidden} forces row security, so backups fail unless Kith's role on the server has BYPASSRLS`]),
     ...lacking.map((name) => `Left out the setting ${name}, which the server refused`),
   ];
 }
