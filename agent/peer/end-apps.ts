@@ -9,6 +9,7 @@ import { BY_KITH } from '../lib/by-kith.ts';
 import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 import type { Collector } from './collector.ts';
+import { isSpared } from '../../src/ledger/backups/spared-targets.ts';
 
 /** An upgraded cluster may end thousands of apps at once, and other writes must get their turn. */
 const ENDS_PER_WRITE = 100;
@@ -47,7 +48,7 @@ export function endApps(parts: Parts): void {
 /** Each host deletes the backups that it keeps. One live host deletes all others. */
 function isOwn(localPeer: LocalPeer, { schedule, run }: Leftover): boolean {
   const view = localPeer.view();
-  if (schedule.target.type !== 'peer' && isRehearsal(view)) return false;
+  if ((schedule.target.type !== 'peer' && isRehearsal(view)) || isSpared(view, schedule.target)) return false;
   const keeper = hostOfTarget(run === null ? schedule.target : locationOfRun(schedule, run));
   if (keeper !== null && view.members.get(keeper)?.state !== 'removed') return keeper === localPeer.self;
   return localPeer.peers().every(({ peer, verdict }) => verdict !== 'alive' || peer >= localPeer.self);

@@ -9,6 +9,7 @@ import { type ListedCopy, readCopies } from '../lib/data/copies.ts';
 import { FIND_FLAGS, findFiles } from '../lib/data/find-files.ts';
 import { proofLine } from '../lib/data/proof-line.ts';
 import { readOthers, TOO_OLD } from '../lib/data/other-copies.ts';
+import { SPARED_HINT } from '../../src/ledger/backups/spared-targets.ts';
 
 export default defineCommand({
   flags: {
@@ -54,6 +55,8 @@ export default defineCommand({
         ]),
       );
     }
+    if (schedules.some(({ spared }) => spared === true))
+      screen.warn(`This restored cluster deletes no old backups yet. ${SPARED_HINT}`);
     const ids = new Set(copies.map(({ id }) => id));
     const listed: readonly ListedCopy[] = [...copies, ...backups.filter(({ id }) => !ids.has(id))].sort(
       (a, b) => (b.created_at ?? '').localeCompare(a.created_at ?? ''),

@@ -11,6 +11,7 @@ import { DEFAULT_STACK } from '../../src/stacks.ts';
 
 const HINT = `Use NAME=on or NAME=off. Available safeguards: ${SAFEGUARDS.join(', ')}. For ports, use web-ports=80,443. For logs, use log-retention=3d`;
 const PORTS = 'web-ports=';
+const DELETES = 'delete-old-backups';
 const RETENTION = 'log-retention=';
 
 export default defineCommand({
@@ -22,7 +23,7 @@ export default defineCommand({
     },
   },
   details:
-    'With web-ports=80,443, every host also serves apps on these ports, until you set it to off. With log-retention=3d, hosts delete log lines after three days instead of seven. With rehearsal=off, a restored cluster becomes the real one.\n\nNAME is a safeguard: a safer rule that new clusters have, and upgraded ones lack. `kith upgrade:finish` explains and offers those that you lack, and `kith help docs/reference/upgrades.md#safeguards` lists all. Turning one on removes nothing: `kith doctor` lists what to check.',
+    'With web-ports=80,443, every host also serves apps on these ports, until you set it to off. With log-retention=3d, hosts delete log lines after three days instead of seven. With rehearsal=off, a restored cluster becomes the real one. With delete-old-backups=on, it lets backups expire again in the targets of its original.\n\nNAME is a safeguard: a safer rule that new clusters have, and upgraded ones lack. `kith upgrade:finish` explains and offers those that you lack, and `kith help docs/reference/upgrades.md#safeguards` lists all. Turning one on removes nothing: `kith doctor` lists what to check.',
   examples: [
     'kith cluster:set reserve-names=on end-links=on',
     'kith cluster:set web-ports=80,443 local-names=on',
@@ -30,7 +31,11 @@ export default defineCommand({
   ],
   async run({ api, args, screen }) {
     if (args.settings.length === 0) throw new UsageError('No safeguard specified', HINT);
-    const { rehearsal, ...safeguards } = Object.fromEntries(
+    const {
+      rehearsal,
+      [DELETES]: deletes,
+      ...safeguards
+    } = Object.fromEntries(
       args.settings
         .filter((text) => !text.startsWith(PORTS) && !text.startsWith(RETENTION))
         .map(parseSetting),
@@ -44,7 +49,13 @@ export default defineCommand({
       .map(parseHours)
       .at(-1);
     const cluster = await screen.progress(`Setting ${args.settings.join(', ')}`, () =>
-      api.patch('/kith/cluster', { safeguards, rehearsal, web_ports: ports, log_retention_hours: hours }),
+      api.patch('/kith/cluster', {
+        safeguards,
+        rehearsal,
+        delete_old_backups: deletes,
+        web_ports: ports,
+        log_retention_hours: hours,
+      }),
     );
     if (ports !== undefined && cluster.web_ports === undefined)
       throw new CliError('This agent is too old to set web-ports', { hint: 'Upgrade Kith on that host' });
@@ -52,6 +63,12 @@ export default defineCommand({
       throw new CliError('This agent is too old for rehearsals', { hint: 'Upgrade Kith on that host' });
     if (hours !== undefined && cluster.log_retention_hours === undefined)
       throw new CliError('This agent is too old to set log-retention', { hint: 'Upgrade Kith on that host' });
+    if (deletes !== undefined && cluster.delete_old_backups === undefined)
+      throw new CliError(`This agent is too old to set ${DELETES}`, { hint: 'Upgrade Kith on that host' });
+    if (deletes === true)
+      screen.warn(
+        'From its next backup on, each schedule deletes the backups that it does not keep, also those from before the restore. See `kith backups`',
+      );
     if (rehearsal === true) screen.warn(`A rehearsal holds back ${HELD_BACK}. To end it, run ${MAKE_REAL}`);
     if (hours !== undefined && cluster.log_retention_hours === null)
       screen.warn('log-retention has no effect until you run `kith cluster:set week-of-logs=on`');
@@ -90,7 +107,7 @@ function parseHours(text: string): number {
 }
 
 function parseSetting(text: string): readonly [string, boolean] {
-  const names = [...SAFEGUARDS, 'rehearsal'];
+  const names = [...SAFEGUARDS, 'rehearsal', DELETES];
   const name = names.find((each) => text === `${each}=on` || text === `${each}=off`);
   if (name !== undefined) return [name, text.endsWith('=on')];
   const meant = nearest(text.replace(/=.*/s, ''), names);

@@ -27,6 +27,7 @@ export function Schedules({ app }: Partial<AppProps>): VNode {
     running.find(({ schedule }) => schedule === id);
   return (
     <Section title="Backup schedules">
+      {data?.some(({ spared }) => spared === true) === true && <Spared />}
       <List
         from={{ ...all, data }}
         empty="No backups are scheduled."
@@ -57,6 +58,30 @@ export function Schedules({ app }: Partial<AppProps>): VNode {
 
 export function covers(backup: Pick<BackupResource, 'type' | 'app'>, app: AppOverview | undefined): boolean {
   return app === undefined || backup.type === 'cluster' || backup.app?.id === app.id;
+}
+
+function Spared(): VNode {
+  const run = (): Promise<unknown> => api.patch('/kith/cluster', { delete_old_backups: true });
+  return (
+    <div class="card stack">
+      <p>This restored cluster deletes no old backups yet, so their targets may fill up.</p>
+      {mayAdminister() && (
+        <div class="row">
+          <DialogButton
+            label="Let old backups expire"
+            title="Let old backups expire"
+            action={{ name: 'Confirm', run }}
+          >
+            <p>
+              From its next backup on, each schedule deletes the backups that it does not keep, also those
+              from before the restore. First check the restored data, and turn the original cluster off for
+              good.
+            </p>
+          </DialogButton>
+        </div>
+      )}
+    </div>
+  );
 }
 
 function Progress({ run }: { readonly run: RunningBackupResource | undefined }): VNode | null {

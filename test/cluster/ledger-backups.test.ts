@@ -67,6 +67,7 @@ test('a later backup sends only new ops, and restores after the first has expire
   expect(await backUp('second')).toBeLessThan(LEDGER_BYTES / 10);
   await backUp('third');
   expect(globSync(join(nas, '*.restic/snapshots/*'))).toHaveLength(4);
+  expect(await ash.kith(['backups:run', schedule, '--verify'])).toContain('of the cluster passed');
   const file = join(cluster.dir, 'moved.tar.age');
   copyFileSync(newestArchive(), file);
   expect(await restored('moved', file)).toEqual({ NOTE: 'third' });

@@ -143,6 +143,7 @@ test("opens a PostgreSQL add-on's dump, and the volumes in a backup of the clust
   const id = await schedule({ type: 'cluster' }, { passphrase: 'correct horse battery' });
   const proofs = await post<ProofResource[]>(`/${id}/proofs`);
   expect(proofs.map(({ subject, outcome, summary }) => `${subject} ${outcome} ${summary}`).sort()).toEqual([
+    expect.stringMatching(/^the cluster passed Found the backup/),
     expect.stringMatching(/kith-postgresql passed .* every row of 1 table/),
     expect.stringMatching(/kith-redis passed .* loaded \d+ key/),
     expect.stringMatching(/notes failed .* SQLite/),

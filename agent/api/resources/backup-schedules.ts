@@ -28,7 +28,8 @@ import type { Reply } from '../reply.ts';
 import { passphraseNotes } from '../../../src/data/backups/keep-keys-safe.ts';
 import { route } from '../router.ts';
 import { chooseEngine } from './backup-engine.ts';
-import { scheduleId } from '../../../src/ledger/backups/schedule-names.ts';
+import { scheduleKey } from '../../../src/data/backups/resumed-schedules.ts';
+import { isSpared, SPARED_HINT } from '../../../src/ledger/backups/spared-targets.ts';
 import { mustFindBackupSite } from '../../../src/ledger/backups/backup-sites.ts';
 import { policyNotes } from '../../../src/data/protection/policy-notes.ts';
 import { shortenedRetention } from '../../../src/data/backups/shortened-retention.ts';
@@ -79,8 +80,9 @@ function list(request: ApiRequest): Reply<readonly BackupScheduleResource[]> {
 async function set(request: ApiRequest, asked: Asked): Promise<Reply<BackupScheduleResource>> {
   const { localPeer, backups } = request.api;
   const subject = subjectOf(request, asked);
+  const key = scheduleKey(request.view(), subject, targetOf(request, asked), Date.now());
   // An ended schedule counts too, because its backups would expire by the new settings.
-  const before = request.view().backups.schedules.get(scheduleId(subject, targetOf(request, asked)));
+  const before = request.view().backups.schedules.get(key.id);
   const given = targetOf(request, asked, before?.target);
   const { cron, zone } = parseBackupTimes(
     changedSetting(asked.cron, before?.cron, DEFAULT_POLICY.cron),
@@ -103,9 +105,8 @@ async function set(request: ApiRequest, asked: Asked): Promise<Reply<BackupSched
   const target = await backups.withRegion(given);
   const { isVersioned } = await backups.prepare(target);
   if (subject.type === 'cluster') await backups.mustBeListable(target);
-  const id = scheduleId(subject, target);
   const plain = {
-    id,
+    ...key,
     subject,
     target,
     cron,
@@ -133,6 +134,7 @@ async function set(request: ApiRequest, asked: Asked): Promise<Reply<BackupSched
       ...passphraseNotes(request.view(), before, schedule),
       ...notes,
       ...versions,
+      ...(isSpared(request.view(), target) ? [`No old backups are deleted there yet. ${SPARED_HINT}`] : []),
       ...policyNotes(request.view(), schedule),
       ...packedTwice(request.view(), schedule),
     ],

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { notFound } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import { clusterResource } from '../../../src/api/hosts/cluster.ts';
 import type { ClusterResource, InviteResource } from '../../../src/api/hosts/cluster.ts';
 import { isoTime } from '../../../src/api/time.ts';
@@ -13,6 +13,7 @@ import { spreadOf } from './inventory.ts';
 import {
   FORMAT_WITH_VERIFIED_COPIES,
   FORMAT_WITH_WAYS_IN,
+  FORMAT_WITH_EXACT_RESTORES,
   FORMAT_WITH_FALLBACKS,
 } from '../../../src/ledger/format.ts';
 import { lossesOf } from './live-copies.ts';
@@ -25,6 +26,7 @@ import { openSteps } from './upgrade-steps.ts';
 import { formatForSafeguard } from '../../../src/ledger/safeguards/safeguard-formats.ts';
 import { SAFEGUARDS } from '../../../src/ledger/safeguards/safeguard-types.ts';
 import { lookAtSilentHosts } from './evidence.ts';
+import { isRehearsal, REHEARSAL_HINT } from '../../../src/ledger/safeguards/standing.ts';
 
 export const clusterRoutes = [
   route(clusterEndpoints.info, show),
@@ -51,6 +53,7 @@ async function update(
   {
     safeguards,
     rehearsal,
+    delete_old_backups: deletes,
     web_ports: ports,
     log_retention_hours: hours,
   }: BodyOf<typeof clusterEndpoints.update>,
@@ -63,12 +66,20 @@ async function update(
   }
   if (rehearsal === true) request.mustHaveUpgraded(FORMAT_WITH_VERIFIED_COPIES, 'rehearsals');
   if (hours !== undefined) request.mustHaveUpgraded(FORMAT_WITH_FALLBACKS, 'how long logs are kept');
+  if (deletes === false) request.mustHaveUpgraded(FORMAT_WITH_EXACT_RESTORES, 'delete-old-backups=off');
+  if (deletes === true && (rehearsal ?? isRehearsal(request.view())))
+    throw new PlatformError(
+      'conflict',
+      'Cannot delete old backups: a rehearsal changes nothing in its targets',
+      { hint: REHEARSAL_HINT },
+    );
   // The ports come first, because only they can be refused.
   if (ports !== undefined) await request.command({ type: 'web.ports', ports });
   if (hours !== undefined) await request.command({ type: 'logs.retention', hours });
   await request.command({ type: 'safeguard.set', changes: safeguards });
   if (rehearsal !== undefined)
     await request.command({ type: 'cluster.standing', standing: rehearsal ? 'rehearsal' : 'real' });
+  if (deletes !== undefined) await request.command({ type: 'backup.spare', isOn: !deletes });
   return show(request);
 }
 

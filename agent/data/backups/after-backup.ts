@@ -10,6 +10,7 @@ import { openFiles } from './restic/open-files.ts';
 import type { Repository } from './restic/repository-files.ts';
 import { freeSpace, keepUp, removeUnrecorded, pendingNotes } from './restic/upkeep.ts';
 import { shortBackupId } from '../../../src/ledger/backups/describe-backup.ts';
+import { isSpared } from '../../../src/ledger/backups/spared-targets.ts';
 
 export async function removeExpired(
   parts: BackupParts,
@@ -19,7 +20,10 @@ export async function removeExpired(
   const { localPeer, setbacks, log } = parts;
   const work = { kind: 'prune', key: `prune/${schedule.id}/backups` } as const;
   let failure: string | null = null;
-  const expired = expiredOfSchedule(localPeer.view(), schedule);
+  // A record of a failure, or a backup that stayed on a host, is not in the target.
+  const expired = expiredOfSchedule(localPeer.view(), schedule).filter(
+    ({ file }) => file?.name == null || !isSpared(localPeer.view(), schedule.target),
+  );
   const restores = expired.length === 0 ? [] : await parts.volumes.runningRestores();
   for (const run of expired) {
     const { id, file } = run;
@@ -65,7 +69,8 @@ export async function tidyRepository(
     if (hasFile || isGivenUp) await removeUnrecorded(parts, name, files, pendingNotes(name));
     if (hasFile && awaitsPoint(parts.localPeer.view(), name, Date.now())) return;
     if (hasFile && !keepsSent) await keepUp(parts, schedule, repository, signal);
-    else if (isGivenUp) await freeSpace(parts, repository);
+    else if (isGivenUp && !isSpared(parts.localPeer.view(), repository.target))
+      await freeSpace(parts, repository);
     parts.setbacks.succeeded(work);
   } catch (err) {
     parts.log.warn({ schedule, err }, 'failed to tidy a restic repository');

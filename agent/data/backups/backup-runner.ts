@@ -57,6 +57,7 @@ export class BackupRunner {
   readonly folders: AgentFolderBackups;
   readonly #parts: BackupParts;
   readonly #runOther: RunSchedule;
+  readonly #tryListing: RunSchedule;
   readonly #targets: TargetChecks;
   readonly #archives = new Semaphore(1);
   readonly #restics = new Semaphore(RESTICS_MAX);
@@ -65,7 +66,8 @@ export class BackupRunner {
   readonly #subjects = new Map<string, Semaphore>();
 
   /** @param runOther runs a schedule now, on the host that suits it */
-  constructor(parts: BackupParts, runOther: RunSchedule) {
+  constructor(parts: BackupParts, runOther: RunSchedule, tryListing: RunSchedule = () => Promise.resolve()) {
+    this.#tryListing = tryListing;
     this.#runOther = runOther;
     this.#parts = parts;
     this.#targets = new TargetChecks(parts);
@@ -130,7 +132,7 @@ export class BackupRunner {
       noData !== null ||
       lacksBlobs ||
       lacksFolder(localPeer.view(), localPeer.peers(), schedule);
-    const isStarting = !isManual && last !== undefined && performance.now() < STARTING_MS;
+    const isStarting = !isManual && last !== undefined && awaited === null && performance.now() < STARTING_MS;
     if (isHindered && (step === 'retry' || isStarting)) return null;
 
     // An archive can wait on this host for its target. A repository may be far too large for that.
@@ -160,6 +162,7 @@ export class BackupRunner {
     };
     const [op = null] = await localPeer.command({ type: 'backup.run', outcome }, BY_KITH);
     job.finish();
+    if (file !== null) await this.#tryListing(schedule);
     await removeExpired(parts, schedule, noTarget === null);
     // An app may be stopped until this returns. The next scheduled run prunes and checks.
     if ((point !== undefined || isPointSchedule(schedule)) && file !== null) return op;

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { peerRef } from '../../../src/api/peer-names.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AddonId, AppId, VolumeId, PeerId } from '../../../src/ids.ts';
-import { proofSubjectShape, snapshotShape } from '../../../src/ledger/backups/backup-bodies.ts';
+import { snapshotShape, subjectShape } from '../../../src/ledger/backups/backup-bodies.ts';
 import { askPeer, openStream } from '../../lib/peer-service/ask.ts';
 import { type PeerService, anyReply, withReply } from '../../lib/peer-service/service.ts';
 import { idShape, blobIdShape } from '../../lib/peer-service/shapes.ts';
@@ -56,7 +56,7 @@ const request = z.discriminatedUnion('do', [
     do: z.literal('prove'),
     isScheduled: z.boolean().exactOptional(),
     run: z.string(),
-    subject: proofSubjectShape,
+    subject: subjectShape,
     volume: idShape<VolumeId>().nullable(),
   }),
   z.object({ do: z.literal('readMirror'), volume: idShape<VolumeId>() }),

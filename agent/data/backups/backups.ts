@@ -35,8 +35,7 @@ import { mustKeepKeysSafe } from '../../../src/data/backups/keep-keys-safe.ts';
 import { packCluster, blobGaps } from './cluster-archive.ts';
 import { ClusterRestores } from './cluster/cluster-restores.ts';
 import { snapshotHere } from './cluster/snapshot-cluster.ts';
-import { DirectoryStorage } from './directory-storage.ts';
-import { bucketOf } from './open-storage.ts';
+import { bucketOf, openStorage } from './open-storage.ts';
 import { findRegion } from './s3-request.ts';
 import { type BackupParts, type Chunks, isPeerAlive, mustBeWritable } from './parts.ts';
 import { restoreDatabaseBackup } from './recover-databases.ts';
@@ -64,6 +63,7 @@ import { inspectArchive } from './test-restores/find-damage.ts';
 import { Proofs } from './test-restores/proofs.ts';
 import type { AgentFolderBackups } from './host-folders/folder-backups.ts';
 import { listTarget } from './cluster/search-target.ts';
+import { isSpared } from '../../../src/ledger/backups/spared-targets.ts';
 
 /** Time for another peer's op to arrive. */
 const ARRIVAL_MS = 10_000;
@@ -81,7 +81,11 @@ export class AgentBackups implements Backups {
     this.#proofs = new Proofs(parts);
     this.#recoveries = new Recoveries(parts);
     this.restores = new ClusterRestores(parts, this.#recoveries);
-    this.#runner = new BackupRunner(parts, (schedule) => dispatchBackup(parts, this.#runner, schedule, true));
+    this.#runner = new BackupRunner(
+      parts,
+      (schedule) => dispatchBackup(parts, this.#runner, schedule, true),
+      (schedule) => this.#proofs.tryListing(schedule),
+    );
     this.folders = this.#runner.folders;
   }
 
@@ -141,7 +145,9 @@ export class AgentBackups implements Backups {
 
   release(schedule: BackupSchedule): void {
     const repository = repositoryOf(schedule);
-    if (repository === null || isRepositoryInUse(this.#parts.localPeer.view(), repository.name)) return;
+    const view = this.#parts.localPeer.view();
+    if (repository === null || isSpared(view, schedule.target) || isRepositoryInUse(view, repository.name))
+      return;
     void this.running().then((all) =>
       all.some((each) => each.schedule === schedule.id) ? undefined : freeSpace(this.#parts, repository),
     );
@@ -280,7 +286,12 @@ export class AgentBackups implements Backups {
       return { reply: null };
     }
     if (asked.do === 'prepare') {
-      if (asked.path !== null) await new DirectoryStorage(asked.path).prepare();
+      if (asked.path !== null)
+        await openStorage(parts, {
+          type: 'directory',
+          peer: parts.localPeer.self,
+          path: asked.path,
+        }).prepare();
       return { reply: null };
     }
     const backup = await this.#arrived(() =>

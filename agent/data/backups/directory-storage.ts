@@ -43,6 +43,8 @@ type Options = {
   readonly calls?: FileCalls;
   /** This peer's id, because several hosts may share the directory. */
   readonly peer?: string;
+  /** Whether to leave the unfinished files of other hosts alone. */
+  readonly isSpared?: () => boolean;
   /** For a directory that needs no marker: its free bytes. */
   readonly room?: () => Promise<number | null>;
 };
@@ -53,10 +55,12 @@ export class DirectoryStorage implements BackupStorage {
   readonly #calls: FileCalls;
   /** Whether a user has named it, so that a later host may need its files. */
   readonly #isShared: boolean;
+  readonly #isSpared: Options['isSpared'];
   readonly #mark: string;
   readonly #room: Options['room'];
 
-  constructor(path: string, { peer = '', room, calls }: Options = {}) {
+  constructor(path: string, { peer = '', room, calls, isSpared }: Options = {}) {
+    this.#isSpared = isSpared;
     this.#calls = calls ?? helperCalls(path);
     this.#isShared = calls === undefined;
     this.#room = room;
@@ -248,7 +252,7 @@ export class DirectoryStorage implements BackupStorage {
       const path = join(folder, name);
       const found = await this.#calls.stat(path).catch(nullIfAnswered);
       const isOwn = name.includes(this.#mark) && !liveDrafts.has(name);
-      if (isOwn || (found !== null && found.mtimeMs < Date.now() - ageMs))
+      if (isOwn || (found !== null && found.mtimeMs < Date.now() - ageMs && this.#isSpared?.() !== true))
         await this.#calls.rm(path, { force: true });
     }
   }

@@ -9,6 +9,7 @@ import { S3Storage } from './s3-storage.ts';
 import { SiteClient } from './sites/site-client.ts';
 import type { BackupStorage } from './storage.ts';
 import { DIRECT_CALLS } from './folder-helper/file-calls.ts';
+import { isSpared } from '../../../src/ledger/backups/spared-targets.ts';
 
 /** Call it on the target's host, if the target has one. */
 export function openStorage(
@@ -23,7 +24,11 @@ export function openStorage(
       calls: DIRECT_CALLS,
       room: () => roomIn(DIRECT_CALLS, dir.path, FLOOR_MIB),
     });
-  if (target.type === 'directory') return new DirectoryStorage(target.path, { peer: localPeer.self });
+  if (target.type === 'directory')
+    return new DirectoryStorage(target.path, {
+      peer: localPeer.self,
+      isSpared: () => isSpared(localPeer.view(), target),
+    });
   return new S3Storage(bucketOf(parts, target, signal));
 }
 

@@ -19,6 +19,7 @@ import { isoTime } from '../time.ts';
 import { standingsOf } from '../../ledger/backups/proofs.ts';
 import { type ProofResource, proofResource } from './proof.ts';
 import type { PeerId } from '../../ids.ts';
+import { isSpared } from '../../ledger/backups/spared-targets.ts';
 
 /** Carries a passphrase as base64 of its UTF-8, in requests whose body is a file or absent. */
 export const PASSPHRASE_HEADER = 'kith-passphrase';
@@ -72,6 +73,8 @@ export type BackupScheduleResource = About & {
   readonly without?: readonly string[];
   /** Present if the cluster's policy made the schedule. */
   readonly inherited?: true;
+  /** Present while nothing in its target expires, as after the restore of the cluster. */
+  readonly spared?: true;
   /** For the user who has just set the schedule. */
   readonly notes?: readonly string[];
 };
@@ -130,6 +133,7 @@ export function backupScheduleResource(view: View, schedule: BackupSchedule): Ba
     ...(subject.type === 'volume' && { volume: subject.name }),
     ...(repository !== undefined && { repository }),
     ...(schedule.isInherited === true && { inherited: true }),
+    ...(isSpared(view, target) && { spared: true }),
     ...(check !== undefined &&
       check.repository === repository && {
         last_check: { checked_at: isoTime(check.at), error: check.error },

@@ -23,6 +23,7 @@ export const clusterEndpoints = {
     body: z.object({
       safeguards: z.partialRecord(z.enum(SAFEGUARDS), z.boolean()).default({}),
       rehearsal: z.boolean().optional(),
+      delete_old_backups: z.boolean().optional(),
       web_ports: webPorts.nullable().optional(),
       log_retention_hours: z.int().min(1).max(LOG_HOURS_MAX).optional(),
     }),

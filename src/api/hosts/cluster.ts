@@ -28,6 +28,8 @@ export type ClusterResource = {
   readonly log_retention_hours?: number | null;
   /** Whether this restored cluster holds back what would harm its original. Older agents omit it. */
   readonly rehearsal?: boolean;
+  /** False in a restored cluster until its owner confirms. Older agents omit it. */
+  readonly delete_old_backups?: boolean;
   /** The lowest format that a new host must have, or null for any. Older agents omit it. */
   readonly needs?: NeededFormat | null;
   /** The responding host's setting `--home`, unless that is `auto`. */
@@ -55,6 +57,7 @@ export function clusterResource(view: View, self: PeerId, run: string): ClusterR
     web_ports: view.webPorts,
     log_retention_hours: logRetentionHours(view),
     rehearsal: isRehearsal(view),
+    delete_old_backups: view.backups.spared === undefined,
     needs: neededFormat(view),
   };
 }

@@ -21,6 +21,7 @@ import { isMarkedExtra } from '../../lib/databases/servers.ts';
 import { beganInDatabaseZero } from '../../data/databases/redis/database-zero.ts';
 import { liveAddons } from '../../ledger/addons/attachments.ts';
 import { rootApps } from '../../ledger/ways/root-apps.ts';
+import { sparedTargets } from '../../ledger/backups/spared-targets.ts';
 
 /**
  * What follows if an older agent ignores a feature. With `own-dynos`, only that host's dynos lack it. An agent claims
@@ -345,6 +346,12 @@ export const VERSIONED_FEATURES: readonly Feature[] = [
     effect: ', and its dynos do not find those databases',
     isUsed: inApps(({ volumes }) => volumes.values().some(({ links = [] }) => links.length > 0)),
     harm: 'own-dynos',
+  },
+  {
+    format: formats.FORMAT_WITH_EXACT_RESTORES,
+    name: 'the setting delete-old-backups=off',
+    effect: ', and may delete the backups of the original cluster',
+    isUsed: (view) => sparedTargets(view).length > 0,
   },
 ];
 

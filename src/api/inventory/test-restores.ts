@@ -11,6 +11,9 @@ export function testRestoreOf(
   outcome: 'passed' | 'failed',
 ): Proof | null {
   if (copy.kind !== 'scheduled') return null;
+  // After a fire, the data in a backup of the cluster is only as good as the way to it.
+  const broken = standingOf(view, copy.stored.schedule.id, { type: 'cluster' })?.failed;
+  if (broken != null) return outcome === 'failed' ? broken : null;
   const subject: ProofSubject | null =
     copy.subject.type === 'cluster'
       ? store && { type: 'volume', app: store.app.id, name: store.volume.name }

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { dequal } from 'dequal';
 import type { AppId, PeerId } from '../../ids.ts';
 import type {
@@ -12,6 +13,7 @@ import { type StoredBackup, keeperOfBackup, storedBackups } from '../../ledger/b
 import type { Command } from '../../ledger/command.ts';
 import type { HistoryStore } from '../../ledger/wal-history/history-types.ts';
 import type { View } from '../../ledger/view.ts';
+import { RESUME_AFTER_MS, type Resumption } from './resumed-schedules.ts';
 
 export type FoundBackup = {
   readonly subject: BackupSubject;
@@ -35,9 +37,17 @@ export type TargetContents = {
 
 /**
  * Lists a target's backups in a restored cluster, and forgets those that were on the former hosts or have expired.
- * All schedules end, because their retention would delete the backups of an original that still runs.
+ * A schedule goes on if its target answers. All others end.
  */
-export function* inheritBackups(view: View, heir: PeerId, found: TargetContents | null): Generator<Command> {
+export function* inheritBackups(
+  view: View,
+  heir: PeerId,
+  found: TargetContents | null,
+  {
+    resumptions,
+    wall = 0,
+  }: { readonly resumptions?: ReadonlyMap<string, Resumption>; readonly wall?: number } = {},
+): Generator<Command> {
   const stored = storedBackups(view);
   const isHere = ({ file }: StoredBackup): boolean => {
     const listed = found?.backups.filter((each) => each.file.name === file.name) ?? [];
@@ -57,6 +67,15 @@ export function* inheritBackups(view: View, heir: PeerId, found: TargetContents 
         found.names.has(schedule.repository ?? '') ||
         here.some((each) => each.schedule === schedule));
     if (isMoved) moved.push(schedule);
+    const place = resumptions?.get(schedule.id);
+    if (place?.tag === 'answers') {
+      // The backups that were found in a copy of the target stay with the ended schedule.
+      const isCopy = isMoved && !isSamePlace(place.target, found.target);
+      const id = isCopy ? hash('sha256', `${schedule.id} ${heir}`).slice(0, 8) : schedule.id;
+      const firstAt = wall + RESUME_AFTER_MS;
+      yield { type: 'backup.schedule', schedule: { ...schedule, id, target: place.target, firstAt } };
+      if (!isCopy) continue;
+    }
     if (isMoved || !schedule.isEnded)
       yield {
         type: 'backup.schedule',
@@ -68,8 +87,14 @@ export function* inheritBackups(view: View, heir: PeerId, found: TargetContents 
         },
       };
   }
+  const isElsewhere = (backup: StoredBackup): boolean => {
+    const { name, restic, sha256 } = backup.file;
+    const place = resumptions?.get(backup.schedule.id);
+    if (place?.tag !== 'answers') return keeperOfBackup(backup) === null;
+    return place.stored.has(restic === undefined ? (name ?? '') : sha256);
+  };
   for (const each of stored)
-    if (!here.includes(each) && (moved.includes(each.schedule) || keeperOfBackup(each) !== null))
+    if (!here.includes(each) && (moved.includes(each.schedule) || !isElsewhere(each)))
       yield { type: 'backup.forget', run: each.run.id };
   if (found === null) return;
   for (const { subject, at, file, error = null } of found.backups.toSorted((a, b) => a.at - b.at)) {

@@ -9,6 +9,7 @@ import { writerOf } from '../../ledger/volumes/holders.ts';
 import { variantsOf } from '../../ledger/releases/variants.ts';
 import { onTodaysStack } from '../../ledger/releases/slug-stack.ts';
 import { AWAITED_TEXT, isAwaited } from '../../ledger/volumes/awaited-volumes.ts';
+import { isSpared } from '../../ledger/backups/spared-targets.ts';
 
 export type AppVolume = { readonly app: App; readonly volume: Volume };
 
@@ -57,7 +58,11 @@ export function unreachableData(
 
 /** A backup without these volumes would pass for the newest one of the cluster. Null if none of them is awaited. */
 export function awaitedData(view: View, schedule: BackupSchedule): string | null {
-  const awaited = volumesOfSchedule(view, schedule).find(({ volume }) => isAwaited(view, volume));
+  const awaited = volumesOfSchedule(view, schedule).find(
+    // A half-loaded server must not become the newest backup in the target that it comes from.
+    ({ volume }) =>
+      isAwaited(view, volume) || (volume.recovery !== undefined && isSpared(view, schedule.target)),
+  );
   return awaited === undefined
     ? null
     : `The volume "${awaited.volume.name}" of "${awaited.app.name}" ${AWAITED_TEXT}`;

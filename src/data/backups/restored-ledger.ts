@@ -21,6 +21,7 @@ import { type TargetContents, inheritBackups, inheritHistories } from './inherit
 import { allVolumes } from './obstacles.ts';
 import { inheritLinks, inheritOffice } from './inherit-links.ts';
 import { isOfficeTarget } from '../../ledger/backups/backup-sites.ts';
+import type { Resumption } from './resumed-schedules.ts';
 
 export type Succession = {
   /** The backup's stand-in. Before format 14, the peer that made it. */
@@ -38,6 +39,8 @@ export type Succession = {
   /** What database servers still have to load, by volume id. */
   readonly recoveries?: ReadonlyMap<string, RecoveryPlan>;
   readonly found?: TargetContents | null;
+  /** By the ids of the owner's schedules. */
+  readonly resumptions?: ReadonlyMap<string, Resumption>;
   /** The networks that the new host had allowed in order to reach the target. */
   readonly networks?: readonly string[];
   /** The cluster that the restore replaces, with the links that its host has made. */
@@ -79,7 +82,7 @@ export function restoredLedger(saved: Ledger, succession: Succession): RestoredL
     ops.push(...written.ops);
   };
   write(former, { type: 'member.admit', peer: heir.peer, invite: null, name });
-  for (const command of inheritBackups(before, heir.peer, found)) write(heir, command);
+  for (const command of inheritBackups(before, heir.peer, found, succession)) write(heir, command);
   for (const command of inheritHistories(before, found)) write(heir, command);
   for (const command of takeOver(before, succession)) write(heir, command);
   for (const command of inheritLinks(before, succession.interim ?? {}, heir.peer)) write(heir, command);
@@ -88,6 +91,7 @@ export function restoredLedger(saved: Ledger, succession: Succession): RestoredL
     for (const command of inheritOffice(fold.view, succession.interim ?? {})) write(heir, command);
   for (const { id, file } of fold.view.backups.runs)
     if (file !== null && file.name === succession.uploaded) write(heir, { type: 'backup.forget', run: id });
+  write(heir, { type: 'backup.spare', isOn: true });
   return { ops, before, view: fold.view };
 }
 

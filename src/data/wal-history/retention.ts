@@ -5,7 +5,12 @@ import type { Catalogue, Ending, Period, Span, WalHead } from './span-types.ts';
 import { driftMs, SKEW_MS_MIN } from '../../clock-skew.ts';
 import { DAY_MS } from '../../durations.ts';
 
-export type Limits = { readonly days: number; readonly budgetBytes: number };
+export type Limits = {
+  readonly days: number;
+  readonly budgetBytes: number;
+  /** Nothing expires. */
+  readonly isSpared?: boolean;
+};
 
 const MIB = 1024 ** 2;
 const OUTSIDE_BUDGET_MIB = 20 * 1024;
@@ -67,6 +72,7 @@ export function isExpired({ to }: Period, { days }: Limits, now: number): boolea
 /** Moves old spans to the trash. One that still receives WAL always stays. */
 export function pruned(catalogue: Catalogue, limits: Limits, now: number): Catalogue {
   const [oldest, ...spans] = catalogue.spans;
+  if (limits.isSpared === true) return catalogue;
   if (oldest === undefined || (spans.length === 0 && oldest.ending === null)) return catalogue;
   const isOld = isExpired(oldest, limits, now);
   // A large mistake can itself cause a new base backup, which must not displace the time before it.

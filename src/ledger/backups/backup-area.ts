@@ -2,7 +2,14 @@ import { anywhere, type Area, type ClusterFold } from '../area.ts';
 import { backupBodies } from './backup-bodies.ts';
 import { backupDuties } from './backup-duties.ts';
 import type { BackupBody, BackupCommand } from './backup-types.ts';
-import { scheduleBackup, recordBackup, recordCheck, recordProof, forgetBackup } from './decide-backup.ts';
+import {
+  scheduleBackup,
+  recordBackup,
+  recordCheck,
+  recordProof,
+  forgetBackup,
+  spareTargets,
+} from './decide-backup.ts';
 import { applyWithRetired } from './retired-schedules.ts';
 
 const fold: ClusterFold<BackupBody> = (state, op, body) => ({
@@ -17,6 +24,8 @@ export const backupArea: Area<BackupBody, BackupCommand> = {
     'backup.run': fold,
     'backup.forget': fold,
     'backup.proof': fold,
+    'backup.cluster-proof': fold,
+    'backup.spare': fold,
     'restic.schedule': fold,
     'restic.run': fold,
     'restic.check': fold,
@@ -26,6 +35,7 @@ export const backupArea: Area<BackupBody, BackupCommand> = {
     'backup.run': { home: anywhere, decide: recordBackup },
     'backup.forget': { home: anywhere, decide: forgetBackup },
     'backup.proof': { home: anywhere, decide: recordProof },
+    'backup.spare': { home: anywhere, decide: spareTargets },
     'restic.check': { home: anywhere, decide: recordCheck },
   },
   duties: backupDuties,

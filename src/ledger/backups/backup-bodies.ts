@@ -22,11 +22,11 @@ export const UNSETTLED_MAX = { paths: 10, length: 200 } as const;
 
 const id = matching<string>(/^[0-9a-f]{8}$/);
 const passphrase = bytes.nullable();
-export const proofSubjectShape = z.discriminatedUnion('type', [
+const proofSubjectShape = z.discriminatedUnion('type', [
   z.object({ type: z.literal('volume'), app, name }),
   z.object({ type: z.literal('database'), app, addon }),
 ]);
-const subject = z.discriminatedUnion('type', [
+export const subjectShape = z.discriminatedUnion('type', [
   z.object({ type: z.literal('cluster') }),
   ...proofSubjectShape.options,
 ]);
@@ -86,7 +86,7 @@ const snapshot = file.extend({ name: backupFileName, restic });
 const error = text(BACKUP_ERROR_LENGTH_MAX).nullable();
 const schedule = z.object({
   id,
-  subject,
+  subject: subjectShape,
   target: backupTarget,
   cron: name,
   zone: name,
@@ -127,6 +127,17 @@ export const findingsShape = z.object({
   databases: z.array(opened).max(PROOF_DATABASES_MAX),
   unopened: count,
 });
+const proof = findingsShape.extend({
+  schedule: id,
+  subject: proofSubjectShape,
+  backup: name,
+  backupAt: count,
+  backupBytes: count,
+  volume: matching<VolumeId>(UUID).nullable(),
+  peer,
+  at: count,
+  misses: count,
+});
 
 export const backupBodies: BodySchemas<BackupBody> = {
   'backup.schedule': z.object({ schedule }),
@@ -139,19 +150,9 @@ export const backupBodies: BodySchemas<BackupBody> = {
   }),
   'backup.run': z.object({ outcome }),
   'backup.forget': z.object({}),
-  'backup.proof': z.object({
-    proof: findingsShape.extend({
-      schedule: id,
-      subject: proofSubjectShape,
-      backup: name,
-      backupAt: count,
-      backupBytes: count,
-      volume: matching<VolumeId>(UUID).nullable(),
-      peer,
-      at: count,
-      misses: count,
-    }),
-  }),
+  'backup.proof': z.object({ proof }),
+  'backup.cluster-proof': z.object({ proof: proof.extend({ subject: subjectShape }) }),
+  'backup.spare': z.object({ places: z.array(id) }),
   'restic.schedule': z.object({ schedule: schedule.extend({ repository: backupFileName }) }),
   'restic.run': z.object({ outcome: outcome.extend({ file: snapshot }) }),
   'restic.check': z.object({

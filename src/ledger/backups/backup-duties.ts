@@ -1,5 +1,6 @@
 import type { Duty } from '../duty.ts';
 import {
+  FORMAT_WITH_EXACT_RESTORES,
   FORMAT_WITH_SITES,
   FORMAT_WITH_MIRRORS,
   FORMAT_WITH_PROTECTION,
@@ -10,13 +11,18 @@ import { isRehearsal } from '../safeguards/standing.ts';
 import type { View } from '../view.ts';
 import type { BackupRun, BackupSchedule, BackupSubject } from './backup-types.ts';
 import { policyOf } from '../protection/policy.ts';
+import { isSpared } from './spared-targets.ts';
 
 const PREFIX = 'backup/';
 
 export function backupDuties(view: View): readonly Duty[] {
   const duties: readonly Duty[] = activeBackupSchedules(view)
     .filter(({ target }) => target.type === 'peer' || !isRehearsal(view))
-    .map((schedule) => ({ kind: 'backup', key: PREFIX + schedule.id, format: formatOfSchedule(schedule) }));
+    .map((schedule) => ({
+      kind: 'backup',
+      key: PREFIX + schedule.id,
+      format: isSpared(view, schedule.target) ? FORMAT_WITH_EXACT_RESTORES : formatOfSchedule(schedule),
+    }));
   if (duties.length === 0 || policyOf(view).proofDays === 0) return duties;
   return [...duties, { kind: 'proof', key: 'proof', format: FORMAT_WITH_PROTECTION, needsDisk: true }];
 }

@@ -173,6 +173,8 @@ export type BackupsView = {
   readonly checks: ReadonlyMap<string, BackupCheck>;
   /** By `proofKey`. Absent before the first test restore. */
   readonly proofs?: ReadonlyMap<string, ProofStanding>;
+  /** See spared-targets.ts. Absent if there are none. */
+  readonly spared?: ReadonlySet<string>;
   readonly schedules: ReadonlyMap<string, BackupSchedule>;
   /** Highest serial first. */
   readonly runs: readonly BackupRun[];
@@ -186,6 +188,10 @@ export type BackupBody =
   | { readonly kind: 'restic.run'; readonly outcome: BackupOutcome }
   | { readonly kind: 'restic.check'; readonly check: BackupCheck }
   | { readonly kind: 'backup.proof'; readonly proof: Proof }
+  /** A proof whose subject is the cluster, which older agents could not parse. */
+  | { readonly kind: 'backup.cluster-proof'; readonly proof: Proof }
+  /** Replaces the set of targets in which nothing expires, each named by its `placeId`. */
+  | { readonly kind: 'backup.spare'; readonly places: readonly string[] }
   /** A schedule of either engine whose target is a backup site, which older agents could not parse. */
   | { readonly kind: 'backup.site-schedule'; readonly schedule: BackupSchedule }
   /** Removes the runs that are its parents. */
@@ -197,4 +203,6 @@ export type BackupCommand =
   | { readonly type: 'backup.run'; readonly outcome: Omit<BackupOutcome, 'serial'>; readonly serial?: number }
   | { readonly type: 'restic.check'; readonly check: BackupCheck }
   | { readonly type: 'backup.proof'; readonly proof: Proof }
+  /** If on, spares the outside targets that the cluster has now. */
+  | { readonly type: 'backup.spare'; readonly isOn: boolean }
   | { readonly type: 'backup.forget'; readonly run: OpId };

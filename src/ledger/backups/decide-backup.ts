@@ -8,6 +8,8 @@ import { backupRunsOf } from './backup-duties.ts';
 import { isSamePlace } from './describe-backup.ts';
 import { pointSchedules } from './point-schedules.ts';
 import { proofKey, proofParents } from './fold-proofs.ts';
+import { placeId } from './schedule-names.ts';
+import { outsideTargets } from './spared-targets.ts';
 
 export function scheduleBackup(fold: Fold, command: CommandOf<'backup.schedule'>): readonly OpDraft[] {
   const { subject, target, repository, passphrase } = command.schedule;
@@ -60,7 +62,12 @@ export function recordCheck({ state }: Fold, { check }: CommandOf<'restic.check'
 }
 
 export function recordProof({ state }: Fold, { proof }: CommandOf<'backup.proof'>): readonly OpDraft[] {
-  return [
-    { parents: proofParents(state.backups.proofs, proofKey(proof)), body: { kind: 'backup.proof', proof } },
-  ];
+  const kind = proof.subject.type === 'cluster' ? 'backup.cluster-proof' : 'backup.proof';
+  return [{ parents: proofParents(state.backups.proofs, proofKey(proof)), body: { kind, proof } }];
+}
+
+export function spareTargets({ state, view }: Fold, { isOn }: CommandOf<'backup.spare'>): readonly OpDraft[] {
+  const places = new Set(isOn ? outsideTargets(view).map(placeId) : []);
+  if (dequal(places, view.backups.spared ?? new Set())) return [];
+  return [{ parents: headsOf(state.backups.spared), body: { kind: 'backup.spare', places: [...places] } }];
 }

@@ -8,6 +8,7 @@ export type BackupsState = {
   readonly schedules: ReadonlyMap<string, Register<BackupSchedule>>;
   readonly checks: ReadonlyMap<string, Register<BackupCheck>>;
   readonly proofs?: ProofsState;
+  readonly spared?: Register<readonly string[]>;
   /** Counts only for those that `schedules` lacks. */
   readonly retiredSchedules?: LayeredMap<string, Pick<BackupsState, 'schedules' | 'checks' | 'proofs'>>;
   /** Needs no tombstones: a run is a parent of the op that removes it, so it is always applied first. */
@@ -22,7 +23,8 @@ export const NO_BACKUPS: BackupsState & BackupsView = {
 
 export function applyBackup(state: BackupsState, op: FoldOp, body: BackupBody): BackupsState {
   const { schedules, checks, runs } = state;
-  if (body.kind === 'backup.proof') return { ...state, proofs: applyProof(state.proofs, op, body.proof) };
+  if ('proof' in body) return { ...state, proofs: applyProof(state.proofs, op, body.proof) };
+  if (body.kind === 'backup.spare') return { ...state, spared: writtenBy(op, state.spared, body.places) };
   if (body.kind === 'backup.run' || body.kind === 'restic.run')
     return { ...state, runs: [...runs, { ...body.outcome, id: op.id }] };
   if (body.kind === 'backup.forget')
@@ -38,13 +40,16 @@ export function applyBackup(state: BackupsState, op: FoldOp, body: BackupBody): 
   return { ...state, schedules: new Map(schedules).set(id, writtenBy(op, schedules.get(id), body.schedule)) };
 }
 
-export function toBackupsView({ schedules, checks, runs, proofs }: BackupsState): BackupsView {
+export function toBackupsView({ schedules, checks, runs, proofs, spared = [] }: BackupsState): BackupsView {
   // A user's choice beats what the policy wrote without knowing of it.
   const latest = [...schedules.values()].flatMap(
     (writes) => (writes.find(({ value }) => value.isInherited !== true) ?? writes[0])?.value ?? [],
   );
   const checked = [...checks.keys()].sort().flatMap((id) => checks.get(id)?.[0]?.value ?? []);
+  // Of concurrent choices, the one that deletes less wins.
+  const places = new Set(spared.flatMap(({ value }) => value).sort());
   return {
+    ...(places.size > 0 && { spared: places }),
     checks: new Map(checked.map((each) => [each.schedule, each])),
     ...(proofs && { proofs: toProofs(proofs) }),
     schedules: new Map(latest.sort((a, b) => (a.id < b.id ? -1 : 1)).map((each) => [each.id, each])),

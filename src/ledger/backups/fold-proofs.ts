@@ -8,6 +8,7 @@ type Registers = Readonly<Record<'latest' | 'decided' | 'passed', Register<Proof
 export type ProofsState = ReadonlyMap<string, Registers>;
 
 export function proofKey({ schedule, subject }: Pick<Proof, 'schedule' | 'subject'>): string {
+  if (subject.type === 'cluster') return `${schedule}/cluster`;
   return [schedule, subject.app, subject.type === 'volume' ? subject.name : subject.addon].join('/');
 }
 

@@ -35,16 +35,16 @@ export type ProofFindings = {
   readonly unopened: number;
 };
 
-/** The result of a test restore. A backup of the cluster gets one for each volume. */
+/** The result of a test restore. A backup of the cluster gets one for the cluster itself, and one for each volume. */
 export type Proof = ProofFindings & {
   readonly schedule: string;
-  readonly subject: ProofSubject;
+  readonly subject: ProofSubject | { readonly type: 'cluster' };
   /** The backup's id, as `kith backups` shows it. */
   readonly backup: string;
   /** When the backup was made, in wall ms. */
   readonly backupAt: number;
   readonly backupBytes: number;
-  /** Null for a dump. */
+  /** Null for a dump, and for the cluster. */
   readonly volume: VolumeId | null;
   readonly peer: PeerId;
   /** When the test ended, in wall ms. */

@@ -1,15 +1,15 @@
 import { largeSize } from '../../lib/text/large-size.ts';
 import type { View } from '../view.ts';
 import { proofKey } from './fold-proofs.ts';
-import type { FileAmount, OpenedDatabase, Proof, ProofStanding, ProofSubject } from './proof-types.ts';
-import type { BackupSchedule } from './backup-types.ts';
+import type { FileAmount, OpenedDatabase, Proof, ProofStanding } from './proof-types.ts';
+import type { BackupSchedule, BackupSubject } from './backup-types.ts';
 
 const ENGINE_NAMES = { postgresql: 'PostgreSQL', mysql: 'MariaDB/MySQL', redis: 'Redis', sqlite: 'SQLite' };
 
 /** A new volume does not inherit the results of a destroyed one with the same name. */
-export function standingOf(view: View, schedule: string, subject: ProofSubject): ProofStanding | undefined {
+export function standingOf(view: View, schedule: string, subject: BackupSubject): ProofStanding | undefined {
   const standing = view.backups.proofs?.get(proofKey({ schedule, subject }));
-  if (standing === undefined || subject.type === 'database') return standing;
+  if (standing === undefined || subject.type !== 'volume') return standing;
   const app = view.apps.get(subject.app);
   const volume =
     app?.destroyed === false ? app.volumes.values().find(({ name }) => name === subject.name) : undefined;
@@ -33,6 +33,8 @@ export function standingsOf(view: View, { id }: BackupSchedule): readonly ProofS
 
 /** Says exactly what a test has proven, and what it has not. */
 export function proofText({ subject, error, restored, sampledFrom, databases, unopened }: Proof): string {
+  if (subject.type === 'cluster' && error === null)
+    return `Found the backup as a new host would, and read its keys and settings${restored === null ? '. Its code exceeds the disk budget' : ', and its code'}`;
   if (restored === null) return error ?? '';
   const files =
     sampledFrom === null

@@ -7,6 +7,10 @@ export function scheduleId(subject: BackupSubject, target: BackupTarget): string
   return hash('sha256', JSON.stringify([subject, locationOf(target)])).slice(0, 8);
 }
 
+export function placeId(target: BackupTarget): string {
+  return hash('sha256', JSON.stringify(locationOf(target))).slice(0, 8);
+}
+
 /** @param mark six hex digits that tell the repositories of one subject apart */
 export function repositoryName(view: View, subject: BackupSubject, mark: string): string {
   return `kith-${backupSubjectText(view, subject).replaceAll(/\W+/g, '-').slice(0, 120)}-${mark}.restic`;

@@ -68,6 +68,8 @@ export const DATA_TELLERS = {
     error === null ? null : failed`The check of the backups of ${{ schedule }} failed`,
   'backup.forget': null,
   'backup.proof': tellProof,
+  'backup.cluster-proof': tellProof,
+  'backup.spare': ({ places }) => change`${turned(places.length === 0)} the deletion of old backups`,
   'protection.set': ({ policy: { hasFailover, pace = 'fast' } }) =>
     forViewers(change`Changed the policy that protects data. Failover is ${hasFailover ? pace : 'off'}`),
   'history.set': () => ({ ...change`Changed the settings of a rollback history`, isOfServer: true }),
@@ -87,14 +89,17 @@ function tellRun({ outcome: { schedule, file, error } }: { readonly outcome: Bac
 }
 
 /** Leaves out the details, which name files inside the volume. */
-function tellProof({ proof: { subject, outcome, sampledFrom } }: OpBodyOf<'backup.proof'>): Telling {
-  const what = subject.type === 'volume' ? `volume ${subject.name}` : { addon: subject.addon };
+function tellProof({
+  proof: { subject, outcome, sampledFrom },
+}: Pick<OpBodyOf<'backup.proof'>, 'proof'>): Telling {
+  const name = subject.type === 'volume' ? `volume ${subject.name}` : 'the cluster';
+  const what = subject.type === 'database' ? { addon: subject.addon } : name;
   const told = {
     passed: succeeded`A test restore of ${sampledFrom === null ? '' : 'a sample of '}${what} passed`,
     failed: failed`A test restore of ${what} failed`,
     untried: tell('backup', 'warning')`A test restore of ${what} could not finish`,
   };
-  return { ...told[outcome], app: subject.app };
+  return { ...told[outcome], ...('app' in subject && { app: subject.app }) };
 }
 
 function tellMove(move: OpBodyOf<'volume.move'>): Telling | null {

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { removeExpired, tidyRepository } from '../../../agent/data/backups/after-backup.ts';
@@ -17,6 +17,8 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { BackupRun, BackupSchedule } from '../../../src/ledger/backups/backup-types.ts';
 import { A, B, REF, testDir, volumeStage } from '../volumes/volume-stage.ts';
 import { DIRECT_CALLS } from '../../../agent/data/backups/folder-helper/file-calls.ts';
+import { openStorage } from '../../../agent/data/backups/open-storage.ts';
+import { placeId } from '../../../src/ledger/backups/schedule-names.ts';
 
 const DAY_MS = 86_400_000;
 const REPOSITORY = { target: { type: 'peer', peer: A }, name: 'repository', passphrase: null } as const;
@@ -123,6 +125,22 @@ test("a rehearsal neither deletes nor prunes the real cluster's backups", async 
   using list = vi.spyOn(DirectoryStorage.prototype, 'list');
   await freeSpace(parts, { ...REPOSITORY, target });
   expect(list).not.toHaveBeenCalled();
+});
+
+test("a restored cluster leaves its original's backups and leftovers until the owner confirms", async () => {
+  const { parts, path, view, left } = await host([1, 2, 3], [runOf(3), runOf(2), runOf(1)]);
+  const target = { type: 'directory', peer: A, path: join(path, 'backups') } as const;
+  const leftover = join(target.path, 'kith-old.kith-partial');
+  writeFileSync(leftover, 'x');
+  utimesSync(leftover, 0, 0);
+  const tidy = async (spared: readonly string[]) => {
+    Object.assign(view.backups, { spared: new Set(spared) });
+    await openStorage(parts, target).prepare();
+    await removeExpired(parts, { ...SCHEDULE, target }, true);
+    return [left(), existsSync(leftover)];
+  };
+  expect(await tidy([placeId(target)])).toEqual([[1, 2, 3], true]);
+  expect(await tidy([])).toEqual([[2, 3], false]);
 });
 
 test('a failed backup removes only its own snapshots that are neither recorded nor pending', async () => {

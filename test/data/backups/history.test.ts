@@ -72,6 +72,10 @@ test('drops expired spans, but never the one in use', () => {
   );
 });
 
+test('nothing expires in a target that a restored cluster spares', () => {
+  expect(pruned(catalogue(1, 4, 10), { ...LIMITS, isSpared: true }, 10 * DAY).trash).toEqual([]);
+});
+
 test('only time that the history covers expires a span', () => {
   const left = (days: number): number => {
     const spans = [SPAN, { ...SPAN, from: 400 * DAY, to: (400 + days) * DAY }];

@@ -405,6 +405,7 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
   backup_check_failed: { id, backup, why },
   backup_proof_failed: { id, key: 'key-1', backup, why },
   backup_unproven: { id, backup, why, isLasting: false },
+  backups_spared: { target: 'attic:/mnt/nas' },
   bucket_versioned: { backup },
   no_restic: { host, isUsed: true, hasVolume: true },
   data_outside_volume: {

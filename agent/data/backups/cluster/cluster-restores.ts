@@ -19,6 +19,8 @@ import { SiteClient } from '../sites/site-client.ts';
 import { awaitedHere, fetchLateVolumes } from './late-volumes.ts';
 import { describeFetched } from '../../../../src/api/data/running-restore.ts';
 import { listSome } from '../../../../src/lib/text/list-some.ts';
+import { withNewRepositories } from '../../../../src/data/backups/resumed-schedules.ts';
+import { BY_KITH } from '../../../lib/by-kith.ts';
 
 type Notes = Promise<readonly string[]>;
 
@@ -108,6 +110,11 @@ export class ClusterRestores {
     const record = await readRestoreRecord(this.#parts);
     if (record === null || record.source !== source) return null;
     if (isPartial) await changeRestoreRecord(this.#parts, () => ({ isPartial }));
+    if (isPartial || record.isPartial === true) {
+      const { localPeer } = this.#parts;
+      for (const schedule of withNewRepositories(localPeer.view(), record.repositories ?? [], record.at))
+        await localPeer.command({ type: 'backup.schedule', schedule }, BY_KITH);
+    }
     this.#loading ??= this.#load().finally(() => (this.#loading = null));
     try {
       const notes = await this.#loading;

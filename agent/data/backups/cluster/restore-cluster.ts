@@ -1,7 +1,7 @@
 /*
  * A restore only reads its target, and prepares everything beside the running, empty cluster:
  *
- * 1. Unpack the archive of the cluster, and add the other backups in the target to its ledger (search-target.ts).
+ * 1. Unpack the archive of the cluster, and add the other backups in the target to its ledger (read-cluster.ts).
  * 2. Choose the source of each volume and database (src/data/backups/plan-restore.ts), and unpack the database servers
  *    and the smallest volumes (restore-data.ts).
  * 3. Look for the original cluster (original-cluster.ts), and switch to the new ledger in one atomic step.
@@ -11,47 +11,30 @@
 import { randomBytes } from 'node:crypto';
 import { utimes } from 'node:fs/promises';
 import { liveApps } from '../../../../src/api/app.ts';
-import { newestOfEachCluster, parseArchiveName } from '../../../../src/data/backups/backup-names.ts';
-import { foundClusterBackup } from '../../../../src/data/backups/found-cluster.ts';
-import type { TargetContents } from '../../../../src/data/backups/inherit-target.ts';
+import { repositoryLabel } from '../../../../src/data/backups/backup-names.ts';
+import { type Resumption, resumptionNotes } from '../../../../src/data/backups/resumed-schedules.ts';
 import { folderRestoreNotes } from '../../../../src/data/backups/folder-rules.ts';
 import { allVolumes } from '../../../../src/data/backups/obstacles.ts';
 import { type RestoredLedger, restoredLedger } from '../../../../src/data/backups/restored-ledger.ts';
-import { explain, PlatformError } from '../../../../src/errors.ts';
+import { PlatformError } from '../../../../src/errors.ts';
 import type { Epoch } from '../../../../src/ids.ts';
-import { BACKUP_SECRETS, type ClusterRestore } from '../../../../src/interfaces/backups.ts';
-import { activeBackupSchedules } from '../../../../src/ledger/backups/backup-duties.ts';
-import type { BackupTarget } from '../../../../src/ledger/backups/backup-types.ts';
+import type { ClusterRestore } from '../../../../src/interfaces/backups.ts';
 import { digest } from '../../../../src/ledger/codec.ts';
 import { essentialSlugs } from '../../../../src/ledger/reach.ts';
 import {
   ORIGINAL_UNKNOWN,
-  isRehearsal,
   standingAfterRestore,
   standingNotes,
 } from '../../../../src/ledger/safeguards/standing.ts';
 import { createSigner } from '../../../../src/ledger/signing.ts';
-import type { View } from '../../../../src/ledger/view.ts';
 import { failsOver } from '../../../../src/ledger/volumes/holders.ts';
 import { lostWith } from '../../../../src/ledger/volumes/lost-volume.ts';
-import { readPacks } from '../../../lib/archives/op-packs.ts';
-import { WrongPassphrase, unsealStream } from '../age.ts';
-import type { BackupParts, Chunks, StagedLedger } from '../parts.ts';
-import { mustHaveRestic } from '../restic/restic.ts';
-import { fetchPieces } from './ledger-pieces.ts';
+import type { BackupParts } from '../parts.ts';
 import { signOfOriginal } from './original-cluster.ts';
-import { type OnStep, restoreData, withSize } from './restore-data.ts';
+import { readCluster } from './read-cluster.ts';
+import { type OnStep, restoreData } from './restore-data.ts';
 import { writeRestoreRecord } from './restore-record.ts';
-import { searchHistory } from './search-history.ts';
-import {
-  type Listing,
-  foundArchive,
-  listTarget,
-  mustOpen,
-  readListed,
-  searchTarget,
-} from './search-target.ts';
-import { type UnpackedCluster, stageOps, unpackCluster } from './unpack-cluster.ts';
+import { trySchedules } from './try-schedules.ts';
 import { issuedProblems } from '../../../../src/monitoring/problems/checks/issued.ts';
 import { listSome } from '../../../../src/lib/text/list-some.ts';
 
@@ -69,35 +52,14 @@ export async function restoreCluster(
   using _ = setInterval(() => void renewBlobs(agent), RENEW_MS);
   await using undo = new AsyncDisposableStack();
   const staged = undo.adopt(await agent.stageLedger(), (ledger) => ledger.discard());
-  const { file, name, listing: given } = await openArchive(agent, asked);
-  const unpacked = await unpackCluster(
+  const { parts, unpacked, saved, name, own, listing, found, wantsNewest, notes } = await readCluster(
     agent,
-    unsealStream(counted(file, onStep), asked.passphrase),
-    staged,
-    undo,
+    asked,
+    { staged, undo, onStep },
   );
-  // They open the passphrases of other backups, and the history.
-  agent.keys.add(unpacked.keys);
-  await fetchLedger(agent, { ...unpacked, passphrase: asked.passphrase }, given, staged);
-  const saved = await staged.load();
   const before = saved.fold.view;
-  const parts = { ...agent, restoring: before };
-  const notes = asked.file === null ? [`Used ${name}`] : [];
-  onStep('searching the target');
-  const wantsNewest = asked.file === null && asked.name === null;
-  const repository = unpacked.snapshots?.repository;
-  const target = before.backups.schedules.values().find((each) => each.repository === repository)?.target;
-  const listing = repository === undefined ? given : await withRepository(parts, target, given, repository);
-  const own = name ?? `kith-cluster-${randomBytes(3).toString('hex')}`;
-  const found =
-    listing &&
-    (await contentsOf(
-      parts,
-      before,
-      listing,
-      { ...unpacked, name: own, passphrase: asked.passphrase, needsAll: wantsNewest && !asked.isPartial },
-      notes,
-    ));
+  onStep("trying the schedules' targets");
+  const resumptions = await trySchedules(parts, before, listing);
   const succession = {
     former: createSigner(unpacked.seed),
     heir: createSigner(parts.seed()),
@@ -106,6 +68,7 @@ export async function restoreCluster(
     dataKey: parts.keys.create(),
     wall: Date.now(),
     found,
+    resumptions,
     interim: parts.localPeer.view(),
     networks: listing?.target.type === 's3' ? parts.localPeer.view().allowedNetworks : [],
   };
@@ -137,7 +100,10 @@ export async function restoreCluster(
     standing,
     ...(name === null && { uploaded: own }),
   });
-  const all = [...notesOn(parts, restored).toSpliced(1, 0, ...notes), ...standingNotes(standing, sign)];
+  const all = [
+    ...notesOn(parts, restored, resumptions).toSpliced(1, 0, ...notes),
+    ...standingNotes(standing, sign),
+  ];
   if (asked.isRehearsal === null && standing === 'real') all.push(ORIGINAL_UNKNOWN);
   await staged.close();
   asked.signal?.throwIfAborted();
@@ -150,6 +116,7 @@ export async function restoreCluster(
     at: Date.now(),
     hosts: unpacked.hosts,
     ...(listing?.target.type === 'site' && { site: listing.target.name }),
+    repositories: [...(listing?.sizes.keys() ?? [])].filter((each) => repositoryLabel(each) !== null),
     notes: all,
     isPartial: asked.isPartial,
     isFinished: false,
@@ -173,121 +140,6 @@ async function renewBlobs({ blobs, log }: BackupParts): Promise<void> {
   }
 }
 
-async function* counted(archive: Chunks, onStep: OnStep): Chunks {
-  let bytes = 0;
-  for await (const chunk of archive) {
-    bytes += chunk.length;
-    onStep(withSize('unpacking the backup', bytes));
-    yield chunk;
-  }
-}
-
-type Archive = { readonly file: Chunks; readonly name: string | null; readonly listing: Listing | null };
-
-async function openArchive(
-  parts: BackupParts,
-  { file, target, name, passphrase }: ClusterRestore,
-): Promise<Archive> {
-  if (file !== null) {
-    // The client may be on another host.
-    const listing = target && (await listTarget(parts, target).catch(() => null));
-    const isListed = name !== null && listing?.sizes.has(name) === true && parseArchiveName(name) !== null;
-    return { file, name: isListed ? name : null, listing: listing?.sizes.size === 0 ? null : listing };
-  }
-  const listing = await listTarget(parts, target);
-  let failure = new PlatformError(
-    'invalid_params',
-    `Cannot restore: the target has no ${name ?? 'kith-cluster-….tar.age file'}`,
-    {
-      hint:
-        target.type === 'site'
-          ? `Check that the site has its former name. If backups were deleted, run \`kith backups:restore site:${target.name} --deleted\``
-          : 'Name the directory or bucket that `kith backups:schedule cluster` wrote to, or a file from `kith cluster:backup`',
-    },
-  );
-  // Several clusters may share a target.
-  for (const each of newestOfEachCluster([...listing.sizes.keys()].filter((one) => one === (name ?? one)))) {
-    try {
-      await mustOpen(parts, listing, each, passphrase);
-      return { file: readListed(parts, listing, each), name: each, listing };
-    } catch (error) {
-      if (!(error instanceof WrongPassphrase)) throw error;
-      failure = error;
-    }
-  }
-  throw failure;
-}
-
-/** Does nothing if the archive had the ledger. */
-async function fetchLedger(
-  agent: BackupParts,
-  { snapshots, origin, passphrase }: UnpackedCluster & { readonly passphrase: string },
-  given: Listing | null,
-  staged: StagedLedger,
-): Promise<void> {
-  if (snapshots?.ledger === undefined) return;
-  const { repository: name, ledger } = snapshots;
-  const parts = { ...agent, restoring: origin ?? { allowedNetworks: [] } };
-  const { target } = await withRepository(parts, origin?.target, given, name);
-  const sealed = parts.localPeer.seal('cluster', BACKUP_SECRETS.passphrase, passphrase);
-  try {
-    await stageOps(staged, readPacks(fetchPieces(parts, { target, name, passphrase: sealed }, ledger)));
-  } catch (cause) {
-    throw new PlatformError('unavailable', `Cannot restore the ledger from ${name}: ${explain(cause)}`, {
-      hint: 'Repeat the command. If the repository is damaged, name another kith-cluster-….tar.age file of the target',
-      cause,
-    });
-  }
-}
-
-/** An archive that was taken out of its target finds its repository where the schedule wrote it. */
-async function withRepository(
-  parts: BackupParts,
-  target: BackupTarget | undefined,
-  given: Listing | null,
-  repository: string,
-): Promise<Listing> {
-  await mustHaveRestic(parts);
-  if (given?.sizes.has(repository) === true) return given;
-  const here =
-    target === undefined || !('peer' in target) ? target : { ...target, peer: parts.localPeer.self };
-  const listing = here && (await listTarget(parts, here).catch(() => null));
-  if (listing?.sizes.has(repository) === true) return listing;
-  throw new PlatformError(
-    'invalid_params',
-    `Cannot restore: the data of this backup is in ${repository}, which the agent on "${parts.name}" cannot find`,
-    {
-      hint: "Put that folder beside the file, where the agent's user can read it, such as below /mnt. Or use a whole file from `kith backups:download BACKUP -o FILE`",
-    },
-  );
-}
-
-async function contentsOf(
-  parts: BackupParts,
-  view: View,
-  listing: Listing,
-  {
-    name,
-    passphrase,
-    snapshots,
-    copies,
-    at,
-    needsAll,
-  }: UnpackedCluster & { readonly name: string; readonly needsAll: boolean; readonly passphrase: string },
-  notes: string[],
-): Promise<TargetContents> {
-  const sealed = parts.localPeer.seal('cluster', BACKUP_SECRETS.passphrase, passphrase);
-  const own = foundClusterBackup(
-    view,
-    at ?? parseArchiveName(name)?.at ?? Math.max(0, ...view.backups.runs.map((run) => run.at)),
-    { ...foundArchive(listing, name, sealed), ...(snapshots && { snapshots }) },
-    { inline: copies, hasBlob: (id) => parts.blobs.has(id) },
-  );
-  const backups = [own, ...(await searchTarget(parts, view, listing, { given: sealed, needsAll }, notes))];
-  const laterStores = await searchHistory(parts, view, listing);
-  return { target: listing.target, names: new Set(listing.sizes.keys()), backups, laterStores };
-}
-
 function mustBeEmpty({ localPeer }: BackupParts): void {
   if (localPeer.peers().length <= 1 && localPeer.view().names.size === 0) return;
   throw new PlatformError('conflict', 'Cannot restore: this host already has apps or other hosts', {
@@ -295,7 +147,11 @@ function mustBeEmpty({ localPeer }: BackupParts): void {
   });
 }
 
-function notesOn({ blobs, localPeer }: BackupParts, { before, view }: RestoredLedger): readonly string[] {
+function notesOn(
+  { blobs, localPeer }: BackupParts,
+  { before, view }: RestoredLedger,
+  resumptions: ReadonlyMap<string, Resumption>,
+): readonly string[] {
   const apps = liveApps(view);
   const unusable = apps.filter((app) => essentialSlugs(app).some(({ id }) => !blobs.has(id)));
   const lost = allVolumes(view).filter(({ volume }) => lostWith(view, volume) !== null);
@@ -318,11 +174,7 @@ function notesOn({ blobs, localPeer }: BackupParts, { before, view }: RestoredLe
         ({ app, volume }) =>
           `Automatic failover is off for "${volume.name}" of "${app.name}". Once you have three hosts, ${volume.mirror?.inherits === undefined ? `run \`kith volumes:replicate ${volume.name} --failover auto -a ${app.name}\`` : 'the policy turns it on again'}`,
       ),
-    ...(activeBackupSchedules(before).length > 0
-      ? [
-          `Scheduled backups are off. ${isRehearsal(view) ? 'If you make this the real cluster, set' : 'Set'} them up again as \`kith help backups:schedule\` shows`,
-        ]
-      : []),
+    ...resumptionNotes(before, view, resumptions),
     ...(before.tokens
       .values()
       .some(({ token, revoked }) => !revoked && view.tokens.get(token)?.revoked === true)

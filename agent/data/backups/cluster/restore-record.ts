@@ -18,6 +18,8 @@ const shape = z.object({
   hosts: hostsShape,
   /** The backup site from which the databases are loaded. */
   site: z.string().optional(),
+  /** The restic repositories in the place that was restored. */
+  repositories: z.array(z.string()).optional(),
   notes: z.array(z.string()),
   isPartial: z.boolean().optional(),
   isFinished: z.boolean(),

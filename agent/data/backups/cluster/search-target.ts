@@ -18,7 +18,7 @@ import type { Sealed } from '../../../../src/ledger/values.ts';
 import type { View } from '../../../../src/ledger/view.ts';
 import { blobIdShape } from '../../../lib/peer-service/shapes.ts';
 import { resticVersion } from '../../lib/restic-version.ts';
-import { WrongPassphrase, unsealStream } from '../age.ts';
+import { DamagedBackup, WrongPassphrase, unsealStream } from '../age.ts';
 import { storageOf } from '../backup-files.ts';
 import { openStorage } from '../open-storage.ts';
 import { type BackupParts, type Chunks, openPassphrase } from '../parts.ts';
@@ -57,6 +57,12 @@ export async function listTarget(parts: BackupParts, target: BackupTarget): Prom
       );
     });
   return { target, sizes };
+}
+
+/** Rejects a directory without its marker, which may be an empty mount point. */
+export async function listMounted(parts: BackupParts, target: BackupTarget): Promise<Listing> {
+  if (target.type === 'directory') await openStorage(parts, target).check();
+  return await listTarget(parts, target);
 }
 
 /**
@@ -115,7 +121,7 @@ export async function searchTarget(
     if (failure !== null) notes.push(`Cannot open ${name}: ${explain(failure)}`);
     for (const id of damaged) {
       const fault = `Its snapshot ${id.slice(0, 8)} is damaged, and may be the newest`;
-      if (needsAll) throw unreadable(name, new Error(fault));
+      if (needsAll) throw unreadable(name, new DamagedBackup('invalid_params', fault));
       notes.push(`Cannot read all of ${name}: ${fault}`);
     }
   }

@@ -1,4 +1,5 @@
 import { decode } from '@ipld/dag-cbor';
+import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { z } from 'zod';
 import { PlatformError } from '../../../../src/errors.ts';
@@ -34,12 +35,12 @@ export type UnpackedCluster = Saved & {
   readonly snapshots: Snapshots | undefined;
 };
 
-/** Unpacks an archive of the cluster beside the running one. `undo` receives what removes it again. */
+/** Unpacks an archive of the cluster beside the running one. `undo` receives what removes it again. Without it, only the ledger is kept. */
 export async function unpackCluster(
   parts: BackupParts,
   archive: Chunks,
   staged: StagedLedger,
-  undo: AsyncDisposableStack,
+  undo: AsyncDisposableStack | null,
 ): Promise<UnpackedCluster> {
   const copies = new Map<VolumeId, string>();
   let saved: Saved | null = null;
@@ -55,6 +56,7 @@ export async function unpackCluster(
       else if (name === SNAPSHOTS_ENTRY)
         snapshots = snapshotsShape.parse(JSON.parse(String(await buffer(chunks))));
       else if (name.startsWith(LEDGER_FOLDER)) await stageOps(staged, readPacks(chunks));
+      else if (undo === null) await Readable.from(chunks).forEach(() => undefined);
       else if (volume === undefined) await takeBlob(parts, entry, undo);
       else {
         const { restores } = parts.volumes;

@@ -31,12 +31,12 @@ export function openFiles(
 }
 
 export function localFiles(parts: BackupParts, { path, name }: PlaceOnHost): RepositoryFiles {
+  const peer = parts.localPeer.self;
   // A restore has listed the directory, which may be a copy without the marker.
-  const options = parts.restoring && { room: () => Promise.resolve(null) };
   const storage =
-    path === null
-      ? openStorage(parts, { type: 'peer', peer: parts.localPeer.self })
-      : new DirectoryStorage(path, options);
+    path !== null && parts.restoring !== undefined
+      ? new DirectoryStorage(path, { room: () => Promise.resolve(null) })
+      : openStorage(parts, path === null ? { type: 'peer', peer } : { type: 'directory', peer, path });
   const guard = diskGuard(join(path ?? join(parts.dir.path, 'backups'), name));
   return new StoredRepository(storage, name, { guard });
 }

@@ -17,6 +17,7 @@ import type { Repository, RepositoryFiles } from './repository-files.ts';
 import { type Restic, withRestic } from './restic.ts';
 import { RepositoryLocked } from './run-restic.ts';
 import { freeBytesOf } from '../../../lib/files/keep-room.ts';
+import { isSpared } from '../../../../src/ledger/backups/spared-targets.ts';
 
 /** Bounds the traffic of one prune. The next one continues. */
 const REPACK_BYTES_MAX = 2 * 1024 ** 3;
@@ -96,9 +97,11 @@ export async function keepUp(
       const missing = snapshotsIn(localPeer.view(), name).filter(
         (run) => !ofPoints.has(run.schedule) && !stored.has(run.file?.sha256 ?? ''),
       );
+      const mayPrune = !isSpared(localPeer.view(), repository.target);
       // restic repacks every small file that has lost a part. After each backup, that would outweigh a site's changes.
       if (subset === null && isOfficeTarget(repository.target)) await restic.run(['prune', NO_REPACK]);
-      else if (subset !== null || !(await mayWait(parts, schedule, restic))) await prune(parts, restic);
+      else if (mayPrune && (subset !== null || !(await mayWait(parts, schedule, restic))))
+        await prune(parts, restic);
       if (missing.length > 0)
         throw new Error(
           `The repository lacks these backups: ${[...new Set(missing.map(shortBackupId))].join(', ')}`,

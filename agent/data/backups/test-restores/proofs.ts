@@ -2,6 +2,8 @@
  * A proof is a test restore. One duty watches the time for the whole cluster, and hands one test after another to the
  * host of the data, which has its image. That host restores into a scratch folder, and returns its findings.
  *
+ * The test of the cluster itself runs on the host of its target, because only that host can list a directory.
+ *
  * A test changes nothing but its scratch folder, so it is safe to repeat and to kill. The next start of the agent
  * removes the folder, and a sandbox ends with its agent.
  */
@@ -17,13 +19,13 @@ import type { PeerId } from '../../../../src/ids.ts';
 import { findingsShape } from '../../../../src/ledger/backups/backup-bodies.ts';
 import { activeBackupSchedules } from '../../../../src/ledger/backups/backup-duties.ts';
 import type { BackupSchedule } from '../../../../src/ledger/backups/backup-types.ts';
-import { shortBackupId } from '../../../../src/ledger/backups/describe-backup.ts';
+import { hostOfTarget, shortBackupId } from '../../../../src/ledger/backups/describe-backup.ts';
 import { proofKey } from '../../../../src/ledger/backups/fold-proofs.ts';
 import { policyOf } from '../../../../src/ledger/protection/policy.ts';
 import type { Proof, ProofFindings } from '../../../../src/ledger/backups/proof-types.ts';
 import { standingOf } from '../../../../src/ledger/backups/proofs.ts';
-import { storedBackups } from '../../../../src/ledger/backups/stored-backups.ts';
-import { FORMAT_WITH_PROTECTION } from '../../../../src/ledger/format.ts';
+import { type StoredBackup, storedBackups } from '../../../../src/ledger/backups/stored-backups.ts';
+import { FORMAT_WITH_EXACT_RESTORES, FORMAT_WITH_PROTECTION } from '../../../../src/ledger/format.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
 import { awaitedByBuild } from '../../../../src/deploys/stack/host-runtimes.ts';
 import { olderMembers } from '../../../../src/upgraded.ts';
@@ -36,6 +38,7 @@ import { serverOf, testRestore } from './test-restore.ts';
 import { isOfficeTarget } from '../../../../src/ledger/backups/backup-sites.ts';
 import { BY_KITH } from '../../../lib/by-kith.ts';
 import { DAY_MS } from '../../../../src/durations.ts';
+import { BackupNotFound, mustBeFound } from './must-be-found.ts';
 
 /** A test starts once it was due at two looks in a row, so it never adds to the load of an install or a reboot. */
 const LOOK_MS = 5 * 60_000;
@@ -54,6 +57,8 @@ export class Proofs {
   }
 
   async watch(signal: AbortSignal): Promise<void> {
+    for (const schedule of activeBackupSchedules(this.#parts.localPeer.view()))
+      await this.tryListing(schedule);
     for (let waiting: readonly string[] = []; !signal.aborted; waiting = this.#due().map(keyOf)) {
       await pause(LOOK_MS, signal);
       for (const key of waiting) {
@@ -65,16 +70,22 @@ export class Proofs {
 
   async prove(schedule: BackupSchedule): Promise<readonly Proof[]> {
     const proofs: Proof[] = [];
-    for (const task of proofTasks(this.#parts.localPeer.view(), schedule, Date.now()))
-      proofs.push(await this.#prove(task));
+    for (const task of this.#tasksOf(schedule)) proofs.push(await this.#prove(task));
     if (proofs.length > 0) return proofs;
-    throw new PlatformError(
-      'conflict',
-      `The schedule "${schedule.id}" has not backed up any volume or database yet`,
-      {
-        hint: `Make a backup with \`kith backups:run ${schedule.id}\``,
-      },
-    );
+    throw new PlatformError('conflict', `The schedule "${schedule.id}" has no backup to test yet`, {
+      hint: `Make a backup with \`kith backups:run ${schedule.id}\``,
+    });
+  }
+
+  /** Records a failed test if the cluster's bucket cannot be listed. That costs one request, so it waits for no schedule. */
+  async tryListing(schedule: BackupSchedule): Promise<void> {
+    const { id, subject, target } = schedule;
+    if (subject.type !== 'cluster' || target.type !== 's3') return;
+    const task = this.#tasksOf(schedule).find((each) => each.subject.type === 'cluster');
+    if (task === undefined || standingOf(this.#parts.localPeer.view(), id, subject)?.failed != null) return;
+    const error = await mustBeFound(this.#parts, task.backup).catch((cause: unknown) => cause);
+    if (error instanceof BackupNotFound && error.cause !== undefined)
+      await this.#record(task, this.#parts.localPeer.self, notRestored('failed', explain(error)));
   }
 
   testHere(task: ProofTask): Promise<ProofFindings> {
@@ -87,6 +98,15 @@ export class Proofs {
     return test;
   }
 
+  #tasksOf(schedule: BackupSchedule, stored?: readonly StoredBackup[]): readonly ProofTask[] {
+    const { localPeer } = this.#parts;
+    const older = olderMembers(localPeer.peers(), FORMAT_WITH_EXACT_RESTORES);
+    return proofTasks(localPeer.view(), schedule, Date.now(), stored).filter(
+      ({ subject }) =>
+        subject.type !== 'cluster' || !older.some(({ peer }) => peer === hostOfTarget(schedule.target)),
+    );
+  }
+
   #due(): readonly ProofTask[] {
     const view = this.#parts.localPeer.view();
     const [everyMs, stored] = [policyOf(view).proofDays * DAY_MS, storedBackups(view)];
@@ -95,7 +115,7 @@ export class Proofs {
     return (
       activeBackupSchedules(view)
         .filter(({ target }) => !isOfficeTarget(target))
-        .flatMap((schedule) => proofTasks(view, schedule, Date.now(), stored))
+        .flatMap((schedule) => this.#tasksOf(schedule, stored))
         .filter(({ backup, subject }) =>
           isProofDue(backup, standingOf(view, backup.schedule.id, subject)?.latest, everyMs, Date.now()),
         )
@@ -105,16 +125,20 @@ export class Proofs {
   }
 
   async #prove(task: ProofTask): Promise<Proof> {
-    const { localPeer, closing } = this.#parts;
-    const {
-      subject,
-      backup: { schedule, run },
-    } = task;
     const peer = this.#hostOf(task);
     const findings = await this.#testOn(peer, task).catch((error: unknown) =>
       notRestored('untried', explain(error)),
     );
-    closing.throwIfAborted();
+    this.#parts.closing.throwIfAborted();
+    return await this.#record(task, peer, findings);
+  }
+
+  async #record(task: ProofTask, peer: PeerId, findings: ProofFindings): Promise<Proof> {
+    const { localPeer } = this.#parts;
+    const {
+      subject,
+      backup: { schedule, run },
+    } = task;
     const before = standingOf(localPeer.view(), schedule.id, subject)?.latest.misses ?? 0;
     const misses = findings.outcome === 'passed' ? 0 : before + 1;
     const proof = {
@@ -135,6 +159,7 @@ export class Proofs {
 
   #hostOf(task: ProofTask): PeerId {
     const { localPeer } = this.#parts;
+    if (task.subject.type === 'cluster') return hostOfTarget(task.backup.schedule.target) ?? localPeer.self;
     const app = task.volume === null ? serverOf(this.#parts) : localPeer.view().apps.get(task.subject.app);
     const volume = app && (task.volume === null ? serverVolume(app) : app.volumes.get(task.volume));
     const host = volume == null ? localPeer.self : writerOf(volume);
@@ -156,7 +181,7 @@ export class Proofs {
     return await askBackupPeer(this.#parts, peer, asked, findingsShape, 2 * BACKUP_MS);
   }
 
-  async #test(task: ProofTask, signal: AbortSignal): Promise<ProofFindings> {
+  async #test(task: ProofTask, signal: AbortSignal, isRepeat: boolean = false): Promise<ProofFindings> {
     const { localPeer, log } = this.#parts;
     try {
       return await testRestore(
@@ -171,6 +196,9 @@ export class Proofs {
         return notRestored('untried', 'The test was interrupted, or reached its time limit');
       const damage = await findDamage(this.#parts, task, err);
       if (damage === null) return notRestored('untried', explain(err));
+      // A new host takes no lock, so a prune may have moved the data meanwhile.
+      if (task.subject.type === 'cluster' && !isRepeat && !(err instanceof BackupNotFound))
+        return await this.#test(task, signal, true);
       const isDeleted = (): boolean =>
         !localPeer.view().backups.runs.some(({ id }) => id === task.backup.run.id);
       return (await localPeer.when(isDeleted, { withinMs: FORGET_MS, signal }))

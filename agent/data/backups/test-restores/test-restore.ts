@@ -22,6 +22,8 @@ import { restoreFiles, type Room } from './restore-files.ts';
 import { surveyFolder } from './survey-folder.ts';
 import { howToFit, keptMiBOf, overBudget, usableBytes, withinBudget } from './within-budget.ts';
 import { stackImageOf } from '../../../../src/ledger/cluster/stack-image.ts';
+import { mustBeFound } from './must-be-found.ts';
+import { testCluster } from './test-cluster.ts';
 
 /** Restores a backup into a scratch folder on this host, and opens its databases. Rejects if the restore fails. */
 export async function testRestore(
@@ -30,6 +32,7 @@ export async function testRestore(
   budgetBytes: number,
   signal: AbortSignal,
 ): Promise<ProofFindings> {
+  await mustBeFound({ ...parts, closing: signal }, task.backup);
   await using scratch = await parts.volumes.restores.scratch();
   await using cleanUp = new AsyncDisposableStack();
   cleanUp.defer(() => unlock(scratch.path));
@@ -37,6 +40,7 @@ export async function testRestore(
   const limit = { bytes: await usableBytes(scratch.path, budgetBytes, keptMiB), budgetBytes };
   return await withinBudget(scratch.path, limit, keptMiB, (over) => {
     const room = { ...limit, scratch: scratch.path, signal: AbortSignal.any([signal, over]) };
+    if (task.subject.type === 'cluster') return testCluster(parts, task.backup, room);
     return task.volume === null ? testDump(parts, task, room) : testVolume(parts, task, room);
   });
 }
@@ -89,7 +93,7 @@ async function testDump(
 /** Uses today's images, because a real restore would run with them. */
 function benchFor(parts: BackupParts, task: ProofTask, folder: string, signal: AbortSignal): Bench {
   const { localPeer, runtime, blobs, holders } = parts;
-  const owner = localPeer.view().apps.get(task.subject.app);
+  const owner = 'app' in task.subject ? localPeer.view().apps.get(task.subject.app) : undefined;
   const volume = task.volume === null ? undefined : owner?.volumes.get(task.volume);
   const users =
     owner && volume

@@ -20,6 +20,7 @@ import { type HistoryParts, openPrimary, storeKey } from './history-parts.ts';
 import type { Stores } from './stores.ts';
 import { isExposed, mayReplace } from '../../../../src/ledger/thefts/exposed.ts';
 import { BY_KITH } from '../../../lib/by-kith.ts';
+import { isSpared } from '../../../../src/ledger/backups/spared-targets.ts';
 
 const ROUND_MS = 60_000;
 /** A follower has no slot, so a failover must find little WAL that is not copied yet. */
@@ -166,6 +167,7 @@ export class HistoryDuty {
     if (!this.#isOrphan(store)) return this.#stores.ask(verb, name);
     const { target } = store;
     if (verb === 'delete' || (target.type !== 's3' && this.#isOrphan({ keeper: target.peer }))) return true;
+    if (isSpared(this.#parts.localPeer.view(), target)) return false;
     // This cluster may be a restored copy of one that still uses the files, so they are only read.
     const { spans } = await this.#stores.ask('list', name);
     return spans.every(({ to }) => to < this.#stores.expiryTime() - this.#history().days * 24 * 3_600_000);

@@ -19,6 +19,7 @@ import type { HistoryParts } from './history-parts.ts';
 import { readSpan } from './span-files.ts';
 import { StoreFiles } from './store-files.ts';
 import { readCatalogue, type Round, StoreKeeper } from './store-keeper.ts';
+import { isSpared } from '../../../../src/ledger/backups/spared-targets.ts';
 
 const names = { server: idShape<AppId>(), store: z.string() };
 const requestShape = z.discriminatedUnion('do', [
@@ -141,7 +142,10 @@ export class Stores {
       this.#keepers.get(store.id) ??
       new StoreKeeper(this.#parts, request.server, files, () => this.expiryTime());
     this.#keepers.set(store.id, keeper);
-    const limits = limitsOf(history, store, localPeer.peers());
+    const limits = {
+      ...limitsOf(history, store, localPeer.peers()),
+      isSpared: isSpared(localPeer.view(), store.target),
+    };
     if (request.do === 'round') return { reply: await keeper.round(limits) };
     if (request.do === 'catch-up') return { reply: await keeper.catchUp().then(() => null) };
     if (request.do === 'retire') return { reply: await keeper.retire(limits) };

@@ -43,6 +43,7 @@ import type { LoneBackup } from '../kinds/volumes.ts';
 import { isAmong } from '../../../data/backups/obstacles.ts';
 import { partialTargets } from '../../../ledger/backups/partial-targets.ts';
 import { shellQuote } from '../../../lib/text/shell-quote.ts';
+import { sparedTargets } from '../../../ledger/backups/spared-targets.ts';
 
 /** A server that no provider uses after this time may hold data from elsewhere. */
 const SETUP_MS = 30 * 60_000;
@@ -220,6 +221,8 @@ export function* backupProblems(
     if (damage !== null) yield problem('backup_check_failed', { ...given, why: damage });
     if (last?.file?.isVersioned === true) yield problem('bucket_versioned', given);
   }
+  for (const target of isRehearsal(view) ? [] : sparedTargets(view))
+    yield problem('backups_spared', { target: backupTargetText(view, target) });
   yield* partialTargetProblems(view);
   yield* proofProblems(view);
   for (const [id, { problem: why }] of view.histories)

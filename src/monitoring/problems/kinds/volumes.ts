@@ -10,6 +10,7 @@ import { forecastText, type Forecast } from '../takeover-forecast.ts';
 import { formatDuration, preciseDuration } from '../../../lib/text/duration.ts';
 import { FULL_HINT } from '../../../data/backup-sites/quota.ts';
 import type { UnkeptResource } from '../../../api/data/unkept.ts';
+import { SPARED_HINT } from '../../../ledger/backups/spared-targets.ts';
 
 /** `id` is the volume's, and `hosts` has the holder of its live copy. */
 type LiveCopy<More = unknown> = Given<'app' | 'volume' | 'id' | 'state', { hosts: readonly string[] } & More>;
@@ -344,6 +345,14 @@ export const VOLUME_KINDS = {
       what: `${backup} could not be tested`,
       why,
       hint: `This does not mean that it is damaged. Fix the cause, then run \`kith backups:run ${id} --verify\``,
+    }),
+  },
+  backups_spared: {
+    subject: 'cluster',
+    severity: 'warning',
+    describe: ({ target }: Given<'target'>) => ({
+      what: `This restored cluster deletes no old backups in ${target}, so that may fill up`,
+      hint: SPARED_HINT,
     }),
   },
   bucket_versioned: {
