@@ -40,6 +40,7 @@ import { listFolder, packEntry, pin, readEntry } from './disk-files.ts';
 import { type FileRequest, type FindReply, LIST_MS, SILENCE_MS } from './file-service.ts';
 import { collectMatches, findOnDisk, lookUp, type OnFound } from './find-entries.ts';
 import { deleteEntry, renameEntry, undeleteEntry } from './move-entry.ts';
+import { mustStandAlone } from '../../lib/must-stand-alone.ts';
 import { isWrapper } from './trash-wrappers.ts';
 import { addMissing, mustAccept, type WriteTarget, writeUpload } from './write-file.ts';
 
@@ -248,6 +249,8 @@ export class FileHost {
     const live = await this.#find(`volume.${into.volume}`);
     assert(live.kind === 'volume');
     if (path !== null) await this.#untilLeased(live);
+    // Spares the fetch. `replacePaths` checks again.
+    if (path !== null) await mustStandAlone(this.#rootOf(live), path);
     return this.#change(into, () =>
       path === null
         ? restores.replaceAll(into, source.id, this.#allOf(source))
