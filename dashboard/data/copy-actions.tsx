@@ -77,7 +77,7 @@ export function OtherActions({ copy, apps }: Props<OtherCopyResource>): VNode {
   return (
     <>
       <RestoreOther copy={copy} apps={apps} />
-      {source !== null && <Browse source={source} />}
+      {source !== null && copy.uncopied !== true && <Browse source={source} />}
       {source !== null && copy.paths === null && app?.destroyed === true && <FormerProject app={app} />}
       {((kind === 'disk' && source === null) ||
         (kind === 'dump' && owner?.may.download_database === true)) && (
@@ -101,7 +101,7 @@ function RestoreOther({ copy, apps }: Props<OtherCopyResource>): VNode | null {
   if (engine !== null)
     return mayAdminister() ? <OpenKept copy={copy} service={ENGINE_NAMES[engine].provider} /> : null;
   if (copy.dyno !== undefined)
-    return owner?.may.restore_data === true && paths?.length !== 0 ? (
+    return owner?.may.restore_data === true && (paths?.length !== 0 || copy.uncopied === true) ? (
       <PutBack copy={copy} app={owner.name} />
     ) : null;
   if (source !== null && paths === null) return <WholeVolume copy={copy} apps={apps} />;

@@ -226,8 +226,10 @@ export interface Runtime extends AsyncDisposable {
   /** Returns the stdio of a dyno started with `attach`. The stream ends when the dyno exits. Call once per dyno. */
   attach(dyno: DynoId): Promise<Duplex>;
   resize(dyno: DynoId, columns: number, rows: number): Promise<void>;
-  /** Removes an exited dyno and its files. */
+  /** Removes an exited dyno and its files. Those of a dyno in `leftDynos` stay, and `leftFiles` still opens them. */
   remove(dyno: DynoId): Promise<void>;
+  /** Deletes the files that `remove` has left. */
+  removeLeft?(dyno: DynoId): Promise<void>;
   /** Allows the runtime to remove all unpacked slugs except these. */
   collect(keepSlugs: ReadonlySet<string>): Promise<void>;
   /** Absent if the runtime stores nothing outside the data directory. */

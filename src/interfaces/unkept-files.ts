@@ -41,6 +41,8 @@ export interface UnkeptFiles {
   fates(app: AppId, agoMs: number): Promise<readonly DynoFate[]>;
   /** Call before a mount hides a folder. What these dynos have there then goes to the trash. Never rejects. */
   hide(app: AppId, type: string, folder: string): Promise<readonly Writer[]>;
+  /** Resolves once this copy in a host's trash has the files that were left in its dyno. Rejects if they do not fit. */
+  fetch(peer: PeerId, copy: string): Promise<void>;
   /** Resolves once the order is on the host's disk. From then on, that host finishes it unattended. */
   keep(peer: PeerId, order: KeepOrder): Promise<void>;
   /** Resolves once no order for the volume is open. Rejects if it lacks some files then, or an attempt fails. */

@@ -155,6 +155,7 @@ export async function startApi(
       fates: async () => [],
       hide: async () => [],
       keep: noBackups,
+      fetch: noBackups,
       untilKept: noBackups,
     },
     addons,

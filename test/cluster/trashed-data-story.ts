@@ -21,6 +21,7 @@ class Page(BaseHTTPRequestHandler):
         if self.path == '/crash': os._exit(1)
         if self.path == '/add': database.execute("insert into notes values ('milk')")
         if self.path.startswith('/upload-'): open('uploads' + self.path, 'w').write('photo')
+        if self.path == '/grow': os.truncate('db.sqlite3', 1100 * 2**20)
         if self.path == '/latin': open(b'uploads/caf\\xe9', 'w').write('photo')
         count = database.execute('select count(*) from notes').fetchone()[0]
         body = f"{count} notes, {' '.join(sorted(os.listdir('uploads')))}.".encode(errors='replace')
@@ -74,16 +75,29 @@ export async function trashesDynoData(dir: string, peers: readonly Peer[]): Prom
   expect(ran.stderr).toContain('the web dyno and other dynos do not see the change');
   await formationMet(other, app, 1);
   const last = wayBack((await other.tryKith(['ps:scale', 'web=0', '-a', app])).stderr);
-  await expect
-    .poll(async () => (await copiesOf(other, app)).toSorted(), { timeout: WAIT_MS })
-    .toEqual([command[1]!, wayBack(ran.stderr)[1]!, last[1]!].toSorted());
+  await expect.poll(count, { timeout: WAIT_MS }).toBe(4);
+  expect(await copiesOf(other, app)).toEqual(
+    expect.arrayContaining([command[1], wayBack(ran.stderr)[1], last[1]]),
+  );
 
   await other.kith(command);
   await other.kith(['ps:scale', 'web=1', '-a', app]);
   await answers(other, app, /^2 notes/, '/add');
+  expect((await other.tryKith(['ps:wait', '-a', app])).stderr).not.toContain('backups:restore');
   const refused = await other.tryKith(command);
   expect(refused.stderr).toContain('that would overwrite a volume');
   await other.kith([...wayBack(refused.stderr), '--confirm', 'data']);
+  await answers(other, app, /^1 notes/);
+  await other.kith(['apps:destroy', app, '--confirm', app]);
+}
+
+/** The dyno's removal waits for no copy of this size, so its files must outlast that. */
+export async function keepsOversizedDatabase(dir: string, peers: readonly Peer[]): Promise<void> {
+  const app = 'atlas';
+  const [, other] = await deployNotes(dir, app, peers);
+  await answers(other, app, /^1 notes/, '/add');
+  await other.request(app, '/grow');
+  await other.kith(wayBack((await other.tryKith(['ps:restart', '-a', app])).stderr));
   await answers(other, app, /^1 notes/);
   await other.kith(['apps:destroy', app, '--confirm', app]);
 }

@@ -16,6 +16,7 @@ import {
   keepsChosenHostAtMount,
   mountsOverDynoFiles,
   namesEachDynoCopy,
+  keepsOversizedDatabase,
   trashesDynoData,
   trashesDynoDataAfterPowerCut,
 } from './trashed-data-story.ts';
@@ -92,6 +93,10 @@ test("a dyno's databases are named, and one command keeps their rows", { timeout
 
 test("an ended dyno's rows come back from the trash", { timeout: TEST_MS }, () =>
   trashesDynoData(cluster.dir, [ash, birch, cedar]),
+);
+
+test('a database above 1 GB outlasts its dyno', { timeout: TEST_MS }, () =>
+  keepsOversizedDatabase(cluster.dir, [ash, birch, cedar]),
 );
 
 test("each command that ends a dyno names its data's copy", { timeout: TEST_MS }, () =>

@@ -14,6 +14,7 @@ import { eventually } from '../helpers/eventually.ts';
 import { keepsDynoData, keepsDynoDataThroughPowerCut } from '../cluster/kept-data-story.ts';
 import {
   mountsOverDynoFiles,
+  keepsOversizedDatabase,
   trashesDynoData,
   trashesDynoDataAfterPowerCut,
 } from '../cluster/trashed-data-story.ts';
@@ -82,6 +83,10 @@ test("a container's databases are named, and one command keeps their rows", { ti
 
 test("an ended container's rows come back from the trash", { timeout: TEST_MS }, () =>
   trashesDynoData(cluster.dir, [ash, birch, cedar]),
+);
+
+test('a database above 1 GB outlasts its container', { timeout: TEST_MS }, () =>
+  keepsOversizedDatabase(cluster.dir, [ash, birch, cedar]),
 );
 
 test("a mount takes a container's files, or leaves them in the trash", { timeout: TEST_MS }, () =>

@@ -49,10 +49,15 @@ export async function restoreDiskCopy(
       'Restore the app instead (see `kith backups`), or add --into APP/VOLUME',
     );
   if (source.kind === 'dyno')
-    return (await import('./dyno-copies.ts')).restoreDynoCopy(request, copy, source, {
-      into: into ?? null,
-      path,
-    });
+    return (await import('./dyno-copies.ts')).restoreDynoCopy(
+      request,
+      await withFiles(request, copy),
+      source,
+      {
+        into: into ?? null,
+        path,
+      },
+    );
   if (path === null && files !== undefined && (files.hasMore || files.paths.length === 0))
     throw refusal('its host has not listed all of its files', `Choose one with --path. ${toRead}`);
   const place = into ?? { app: source.app.id, name: source.name };
@@ -66,10 +71,18 @@ export async function restoreDiskCopy(
 export async function downloadDiskCopy(request: ApiRequest, copy: DiskCopy, path: string): Promise<null> {
   const { api } = request;
   const source = sourceOfCopy(request.view(), presentOf(request), copy);
+  await withFiles(request, copy);
   if (source !== undefined) return sendFiles(request, source, rawOf(path));
   using watch = api.openStreams.watch({ ...request.entry(), needsAdmin: true });
   const { isArchive, out } = await api.keptData.read(copy, rawOf(path));
   const type = isArchive ? 'application/zstd' : 'application/octet-stream';
   await download(request, out, { what: 'file', type, ended: watch.signal });
   return null;
+}
+
+/** The data of an ended dyno may still be in that dyno. */
+async function withFiles({ api }: ApiRequest, copy: DiskCopy): Promise<DiskCopy> {
+  if (copy.trashed?.isLeft !== true) return copy;
+  await api.unkept.fetch(copy.peer, copy.id);
+  return (await api.keptData.list({ all: true, id: copy.id }, copy.peer)).copies[0] ?? copy;
 }

@@ -18,7 +18,7 @@ export const DELETING = '.deleting';
 /** Whole volumes and single files each have this limit, so that many edits cannot hide a destroyed volume. */
 export const COPIES_MAX = 1_000;
 /** The list must fit into one reply to a peer. */
-const KEPT_MAX = 100;
+const [KEPT_MAX, DYNO_COPIES_MAX] = [100, 600];
 
 /** The folders `TIME-VOLUME.COPY` in `volumes/.kept`. */
 export async function keptFolders(dataDir: string): Promise<readonly LocalCopy[]> {
@@ -40,7 +40,12 @@ export async function setAsideFolders(dataDir: string): Promise<readonly string[
 }
 
 export function listedFolders(folders: readonly string[]): readonly string[] {
-  return [...Map.groupBy(folders, hasSingleFiles).values()].flatMap((group) => group.slice(0, COPIES_MAX));
+  const groups = Map.groupBy(folders, (folder) =>
+    parseDynoCopy(folder) === null ? hasSingleFiles(folder) : 'dyno',
+  );
+  return [...groups].flatMap(([kind, group]) =>
+    group.slice(0, kind === 'dyno' ? DYNO_COPIES_MAX : COPIES_MAX),
+  );
 }
 
 export async function localCopy(dataDir: string, folder: string): Promise<LocalCopy> {
@@ -49,7 +54,9 @@ export async function localCopy(dataDir: string, folder: string): Promise<LocalC
   if (hasSingleFiles(folder) || folder.endsWith(DELETING)) return copy;
   if (parseDynoCopy(folder) !== null) {
     const note = await readCopyNote(path);
-    return note === null ? copy : { ...copy, trashed: { kept: note.kept, lost: note.lost } };
+    return note === null
+      ? copy
+      : { ...copy, trashed: { kept: note.kept, lost: note.lost, isLeft: note.isLeft } };
   }
   // The folder may have a million names, so they are not all read.
   for (const { engine } of SERVER_KINDS)

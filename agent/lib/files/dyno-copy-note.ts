@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { LOSSES, type TrashedData } from '../../../src/lib/reports/unkept-data.ts';
+import { LOSSES } from '../../../src/lib/reports/unkept-data.ts';
 import { jsonOrNull } from '../../../src/lib/text/json-or-null.ts';
 import { unkeptShape } from '../../../src/peer/parsing/parse-facts.ts';
 
@@ -11,10 +11,19 @@ export const COPY_NOTE = 'note.json';
 export const trashedShape = z.object({
   kept: z.array(z.intersection(unkeptShape, z.object({ part: z.string().regex(/^\w[\w-]*$/) }))).readonly(),
   lost: z.array(z.object({ data: unkeptShape, why: z.enum(LOSSES).catch('unreadable') })).readonly(),
+  isLeft: z.boolean().optional(),
 });
-const noteShape = trashedShape.extend({ weight: z.number() });
+const noteShape = trashedShape.extend({
+  /** The bytes of its files. */
+  weight: z.number(),
+  /** These three are explained in `SizedCopy`. */
+  isTight: z.boolean().optional(),
+  sum: z.string().optional(),
+  ranMs: z.number().optional(),
+});
 
-export type CopyNote = TrashedData & { readonly weight: number };
+/** With `isLeft`, `lost` names the files, so that an older agent never restores an empty copy. */
+export type CopyNote = Readonly<z.infer<typeof noteShape>>;
 
 /** Null if it is missing or damaged. The files can then still be browsed and downloaded. */
 export async function readCopyNote(folder: string): Promise<CopyNote | null> {

@@ -72,15 +72,15 @@ async function warnOfDynoCopies(
   { apps }: AppRestoreResource,
 ): Promise<void> {
   const { copies } = await api.get('/kith/copies/others').catch(() => ({ copies: [] }));
-  for (const {
-    id,
-    dyno,
-    paths,
-    created_at: at,
-    apps: [owner],
-  } of copies) {
-    const app = apps.find((each) => each.id === owner?.id);
-    if (app === undefined || dyno === undefined || !paths?.length || /^(run|release)\./.test(dyno)) continue;
+  const named = new Set<string>();
+  // The newest comes first, and has what the dyno had when the app was destroyed.
+  for (const copy of copies) {
+    const { id, dyno, paths, subject, created_at: at } = copy;
+    const app = apps.find((each) => each.id === copy.apps[0]?.id);
+    const hasData = Boolean(paths?.length) || copy.uncopied === true;
+    if (app === undefined || dyno === undefined || !hasData || /^(run|release)\./.test(dyno)) continue;
+    if (copy.volume_in_place !== undefined || named.has(subject)) continue;
+    named.add(subject);
     const when = at === null ? '' : ` ${formatAgo(world.now() - Date.parse(at))}`;
     screen.warn(
       `${dyno} ended${when} with data outside a volume, which new dynos do not get. To get it back: ${restoreCommand(id, app.name)}`,

@@ -47,7 +47,10 @@ export function restoreCommand(copy: string, app: string, into?: string): string
 }
 
 type Situation = {
-  readonly into?: string | undefined;
+  /** The volume in which the dynos now find these paths. It has the live data, so no line advises to replace it. */
+  readonly volume?: string | undefined;
+  /** The command that has just mounted that volume does name the way back. */
+  readonly isJustMounted?: boolean | undefined;
   /** Tells it from other dynos of its name. */
   readonly which?: string | undefined;
 };
@@ -55,7 +58,7 @@ type Situation = {
 export function endedDataResource(
   app: string,
   fate: DynoFate,
-  { into, which }: Situation = {},
+  { volume, isJustMounted = false, which }: Situation = {},
 ): EndedDataResource {
   const { kept, state } = fate;
   const [dyno, copy] = [`${fate.type}.${fate.index}`, dynoCopyId(fate.dyno)];
@@ -63,21 +66,28 @@ export function endedDataResource(
   const losses = lossLines(shown, fate, state === 'running');
   if (kept.length === 0) return { dyno, state: 'lost', copy: null, lines: losses };
   if (state === 'displaced') {
-    const line = `Not kept from ${shown}: ${describeData(kept)}, because the trash keeps only the newest and the largest copy of ${fate.type}.`;
+    const line = `Not kept from ${shown}: ${describeData(kept)}, because the trash has no room for more copies of ${fate.type}.`;
     return { dyno, state: 'lost', copy: null, lines: [line, ...losses] };
   }
+  const shownState = state === 'running' ? 'pending' : 'kept';
+  if (volume !== undefined && !isJustMounted) {
+    const line = `The app now uses volume ${volume}. What ${shown} had in its place ${state === 'running' ? 'goes to' : 'is in'} the trash for a week, as ${copy}.`;
+    return { dyno, state: shownState, copy, lines: [line, ...losses] };
+  }
   const way =
-    into === undefined
+    volume === undefined
       ? 'into a volume where it then stays'
-      : `in place of the files in volume ${into}, which then go to the trash`;
+      : `in place of the files in volume ${volume}, which then go to the trash`;
   const lines = [
     state === 'running'
       ? `${shown} has data outside a volume, which new dynos do not get: ${describeData(kept)}. When it stops, that goes to the trash for a week.`
       : `${shown} had data outside a volume, which new dynos do not get: ${describeData(kept)}. It is kept in the trash for a week.`,
-    `To get it back${state === 'running' ? ' then' : ''}, ${way}: ${restoreCommand(copy, app, into)}`,
-    `More restarts can push it out sooner, because each host keeps only the newest and the largest copy of ${fate.type}.`,
+    `To get it back${state === 'running' ? ' then' : ''}, ${way}: ${restoreCommand(copy, app, volume)}`,
+    ...(fate.isLeft === true
+      ? ['The files stay in the ended dyno until its host has had the time and the room to copy them.']
+      : []),
   ];
-  return { dyno, state: state === 'running' ? 'pending' : 'kept', copy, lines: [...lines, ...losses] };
+  return { dyno, state: shownState, copy, lines: [...lines, ...losses] };
 }
 
 /** @param keepCommand moves the database of a running dyno into a volume, if one has a database */
@@ -100,7 +110,9 @@ export function oneOffLines(app: string, fate: DynoFate, keepCommand: string | u
 }
 
 /** For the list of copies. */
-export function summaryOfTrashed({ kept, lost }: TrashedData = { kept: [], lost: [] }): string {
+export function summaryOfTrashed({ kept, lost, isLeft }: TrashedData = { kept: [], lost: [] }): string {
+  if (isLeft === true)
+    return `Data of an ended dyno, not yet copied out of it: ${describeData(lost.map(({ data }) => data))}`;
   const paths = kept.flatMap((data) => (data.isWhole ? data.folder : unkeptPaths(data))).map(visibleText);
   const shown =
     paths.length === 0 ? '' : `: ${paths.slice(0, 3).join(', ')}${paths.length > 3 ? ' and more' : ''}`;

@@ -26,6 +26,10 @@ export type OtherCopyResource = {
   readonly dyno?: string;
   /** Set for a dump that is in the trash because a restore has replaced its data. */
   readonly replaced?: boolean;
+  /** Its files are still in that dyno. A restore or a download first copies them out. */
+  readonly uncopied?: true;
+  /** The volume that the app now uses in the place of that data. */
+  readonly volume_in_place?: string;
   /** Set for the files of a database server, which can be loaded into a new add-on. */
   readonly engine: Engine | null;
 };

@@ -24,6 +24,7 @@ import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { imageVersion } from '../../ledger/images/image-version.ts';
 import { returningPlaces } from '../../ledger/volumes/holders.ts';
 import { summaryOfTrashed } from './ended-data.ts';
+import { holdersOf } from './unkept.ts';
 
 const BLANK = { name: null, host: null, bytes: null, parts: [], source: null, paths: null, engine: null };
 const PATHS_SHOWN_MAX = 3;
@@ -156,6 +157,8 @@ function dynoResource(
   source: DiskSource,
 ): OtherCopyResource {
   const { app, name, at } = source;
+  const left = trashed?.isLeft === true ? trashed.lost.map(({ data }) => data) : [];
+  const [holder] = holdersOf(app, name.split('.')[0] ?? '', [...(trashed?.kept ?? []), ...left]);
   return {
     ...BLANK,
     id,
@@ -171,6 +174,8 @@ function dynoResource(
         isWhole ? part : databases.map((each) => `${part}/${each}`),
       ) ?? null,
     dyno: name,
+    ...(left.length > 0 && { uncopied: true }),
+    ...(holder !== undefined && { volume_in_place: holder.name }),
   };
 }
 

@@ -100,7 +100,7 @@ export function releaseDataLines(
   return ended.some(({ copy }) => copy !== null) ? lines.slice(0, 1) : lines;
 }
 
-/** @param type leaves out the dynos of other types */
+/** @param type set by a command that has just mounted a volume for this type, and leaves out the other types */
 export function endedResources(
   app: App,
   fates: readonly DynoFate[],
@@ -109,12 +109,23 @@ export function endedResources(
   const sorted = fates
     .filter((fate) => fate.type === (type ?? fate.type) && fate.type !== RELEASE_TYPE)
     .toSorted((a, b) => a.type.localeCompare(b.type) || a.index - b.index || (b.ageMs ?? 0) - (a.ageMs ?? 0));
-  return sorted.map((fate) => {
+  return sorted.flatMap((fate) => {
     const [oldest, next] = sorted.filter((other) => other.type === fate.type && other.index === fate.index);
     const which = next === undefined ? undefined : fate === oldest ? 'the older one' : 'a newer one';
-    const holders = fate.kept.flatMap((data) => holderOf(app, fate.type, data)?.name ?? []);
-    return endedDataResource(app.name, fate, { into: holders[0], which });
+    const [holder] = holdersOf(app, fate.type, fate.kept);
+    // Only a volume that was made from a dyno's data has `links`. The owner has then chosen among the copies.
+    if (type === undefined && holder?.links !== undefined && fate.state !== 'running') return [];
+    return endedDataResource(app.name, fate, {
+      volume: holder?.name,
+      isJustMounted: type !== undefined,
+      which,
+    });
   });
+}
+
+/** The volumes that have taken the place of some of this data. */
+export function holdersOf(app: App, type: string, all: readonly UnkeptData[]): readonly Volume[] {
+  return all.flatMap((data) => holderOf(app, type, data) ?? []);
 }
 
 /** The volume in which the type's dynos now find these paths. */

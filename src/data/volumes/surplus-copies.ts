@@ -1,21 +1,71 @@
 import type { DynoCopyName } from '../../lib/names/dyno-copy.ts';
+import { TRASHED_BYTES_MAX } from '../../lib/reports/unkept-data.ts';
 
-/** `weight` is the amount of content in bytes. It is null for a mere note that data was lost. */
-export type WeighedCopy = DynoCopyName & { readonly weight: number | null };
+export type SizedCopy = DynoCopyName & {
+  /** Null for a mere note that data was lost. */
+  readonly bytes: number | null;
+  /** It lies in its disk's reserve. */
+  readonly isTight?: boolean | undefined;
+  /** The same for copies with the same files. */
+  readonly sum?: string | undefined;
+  /** How long its dyno ran. */
+  readonly ranMs?: number | undefined;
+};
+
+/** What the copies of one process type may take on a host. */
+export const TYPE_BYTES_MAX = 2 * TRASHED_BYTES_MAX;
+/** So that a crash loop cannot use up a disk's reserve. */
+const TIGHT_BYTES_MAX = 128 * 2 ** 20;
+export const TYPE_COPIES_MAX = 100;
 
 /**
- * The copies of ended dynos that a host's trash gives up. Each process type keeps its newest copy, the largest of its
- * others, and its newest note. So any number of restarts with an empty database leaves the copy with the rows alone.
- * One-off dynos count apart from the formation, even those of the same type.
+ * The copies of ended dynos that a host's trash gives up. Each process type keeps all until they exceed its bytes. Then
+ * the smallest goes, but never the newest, nor the largest of the others. One-off dynos count apart from the formation.
+ * So do oversized copies and those in the reserve, which would otherwise push out all the rest.
  */
-export function surplusCopies<Copy extends WeighedCopy>(copies: readonly Copy[]): readonly Copy[] {
-  const groups = Map.groupBy(copies, ({ app, type, isOneOff, weight }) =>
-    [app, type, isOneOff, weight === null].join(),
-  );
+export function surplusCopies<Copy extends SizedCopy>(copies: readonly Copy[]): readonly Copy[] {
+  const groups = Map.groupBy(copies, (copy) => [copy.app, copy.type, copy.isOneOff, kindOf(copy)].join());
   return [...groups.values()].flatMap((group) => {
-    const older = group.toSorted((a, b) => a.at - b.at || (a.id < b.id ? -1 : 1)).slice(0, -1);
-    // The sort is stable, so the earliest of equals stays.
-    const bySize = older.toSorted((a, b) => (b.weight ?? 0) - (a.weight ?? 0));
-    return bySize[0]?.weight === null ? bySize : bySize.slice(1);
+    let kept = group.toSorted((a, b) => a.at - b.at || (a.id < b.id ? -1 : 1));
+    for (let next = nextToGo(kept); next !== undefined; next = nextToGo(kept))
+      kept = kept.toSpliced(kept.indexOf(next), 1);
+    return group.filter((copy) => !kept.includes(copy));
   });
+}
+
+function kindOf({ bytes, isTight }: SizedCopy): 'note' | 'oversized' | 'tight' | 'plain' {
+  if (bytes === null) return 'note';
+  return bytes > TRASHED_BYTES_MAX ? 'oversized' : isTight === true ? 'tight' : 'plain';
+}
+
+/** @param all of one kind, oldest first */
+function nextToGo<Copy extends SizedCopy>(all: readonly Copy[]): Copy | undefined {
+  const [first, ...rest] = all;
+  if (first === undefined || rest.length === 0) return undefined;
+  if (kindOf(first) === 'note') return first;
+  const older = all.slice(0, -1);
+  const total = all.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0);
+  const isOver = total > (kindOf(first) === 'tight' ? TIGHT_BYTES_MAX : TYPE_BYTES_MAX);
+  // The sort is stable, so the earliest of equals stays.
+  if (isOver && older.length > 1) return older.toSorted((a, b) => (b.bytes ?? 0) - (a.bytes ?? 0)).at(-1);
+  if (all.length <= TYPE_COPIES_MAX) return undefined;
+  const twin = older.find(
+    ({ sum }, at) => sum !== undefined && all.findLastIndex((each) => each.sum === sum) > at,
+  );
+  return twin ?? briefestOfMany(older);
+}
+
+/**
+ * A size does not tell a few rows from none, but a crash loop leaves many copies of one size, from dynos that hardly ran.
+ * The first of that size may be from before the loop.
+ */
+function briefestOfMany<Copy extends SizedCopy>(copies: readonly Copy[]): Copy | undefined {
+  const [alike = []] = [...Map.groupBy(copies, ({ bytes }) => bytes).values()].sort(
+    (a, b) => b.length - a.length,
+  );
+  const ranMs = (copy: Copy): number => copy.ranMs ?? Number.MAX_SAFE_INTEGER;
+  return (alike.length > 1 ? alike : copies)
+    .slice(1)
+    .toSorted((a, b) => ranMs(b) - ranMs(a))
+    .at(-1);
 }

@@ -59,7 +59,7 @@ export function isCachePath(path: string): boolean {
   return CACHE_FOLDER.test(path) || CACHE_FILE.test(nameOfPath(path));
 }
 
-/** The trash takes this much of one dyno. */
+/** A dyno's removal waits for a copy of this much. Larger data is copied afterwards. */
 export const TRASHED_BYTES_MAX = 1024 ** 3;
 
 /** Why data does not go to the trash. */
@@ -71,6 +71,8 @@ export type TrashedData = {
   /** `part` names the folder that has these files in the copy. */
   readonly kept: readonly (UnkeptData & { readonly part: string })[];
   readonly lost: readonly { readonly data: UnkeptData; readonly why: Loss }[];
+  /** The files are still in the ended dyno, because no copy has fitted yet. */
+  readonly isLeft?: boolean | undefined;
 };
 
 /** The name of a folder's part in a copy, such as `app-storage`. */

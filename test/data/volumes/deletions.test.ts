@@ -37,7 +37,8 @@ import type { Command } from '../../../src/ledger/command.ts';
 import { mustBeSpare } from '../../../src/api/data/other-copy.ts';
 import { volumesAtRisk } from '../../../src/data/volumes/plan-volumes.ts';
 import { database, dynoTrashStage } from './dyno-trash-stage.ts';
-import { sparedDynos } from '../../../agent/lib/spared-dynos.ts';
+import { dynoCopyId } from '../../../src/api/data/ended-data.ts';
+import { leftDynos, sparedDynos } from '../../../agent/lib/spared-dynos.ts';
 import { findFileSource, sourceIdOf } from '../../../src/api/files/file-sources.ts';
 
 const DAY_MS = 86_400_000;
@@ -438,19 +439,19 @@ describe('the data of an ended dyno', () => {
     return { dir, ...(await dynoTrashStage(dir)) };
   }
 
-  test('outlasts empty databases of the same size, and the files of one-off dynos', async () => {
+  test('outlasts empty databases with more tables, and the files of one-off dynos', async () => {
     const { open, ran, copyOf, said } = await stageTrash();
     const trash = await open();
     await trash.take(ran(trash, 'before', { 'a.db': database() }));
     await trash.take(ran(trash, 'rows', { 'a.db': database('milk') }));
-    // A log that has the same empty page many times.
-    const frame = '\0\0\0\x01'.padEnd(24, '\0') + database();
-    const empty = { 'a.db': database(), 'a.db-wal': '\0'.repeat(32) + frame.repeat(9) };
-    for (const dyno of ['crash', 'cycle']) await trash.take(ran(trash, dyno, empty));
+    for (const dyno of ['crash', 'cycle'])
+      await trash.take(ran(trash, dyno, { 'a.db': database().repeat(2) }));
     await trash.take(ran(trash, 'run', { 'a.db': database('many more rows') }, { isOneOff: true }));
-    expect(['before', 'rows', 'crash', 'cycle', 'run'].filter(copyOf)).toEqual(['rows', 'cycle', 'run']);
+    expect(['before', 'rows', 'crash', 'cycle', 'run'].filter(copyOf)).toHaveLength(5);
     expect(readFileSync(join(copyOf('rows')!, 'files/app/a.db'), 'latin1')).toBe(database('milk'));
-    expect(said.filter((line) => line.startsWith('Deleted the data'))).toHaveLength(2);
+    const sumOf = (dyno: string) => JSON.parse(readFileSync(join(copyOf(dyno)!, 'note.json'), 'utf8')).sum;
+    expect(new Set(['before', 'rows', 'crash', 'cycle'].map(sumOf)).size).toBe(3);
+    expect(said.filter((line) => line.startsWith('Deleted the data'))).toEqual([]);
   });
 
   test('is spared until it is in the trash, through a failure and a restart', async () => {
@@ -478,18 +479,43 @@ describe('the data of an ended dyno', () => {
     expect(readdirSync(join(copyOf('old')!, 'files/app'))).toEqual(['a.db', 'a.db-wal']);
   });
 
-  test("never takes the disk's reserve, and keeps the database of a folder that does not fit", async () => {
-    const { open, ran, copyOf, said } = await stageTrash();
-    const written = { 'storage/a.db': database('milk'), 'storage/film': 'x'.repeat(100_000) };
-    const tight = await open({ roomIn: async () => 50_000 });
-    await tight.take(ran(tight, 'tight', written));
-    expect(readdirSync(join(copyOf('tight')!, 'files/app-storage'))).toEqual(['a.db']);
-    expect(said.at(-1)).toMatch(/^Not kept from web.1: the folder "\/app\/storage", because .* reserve/);
+  test("takes the disk's reserve only if it is small", async () => {
+    const { open, ran, copyOf } = await stageTrash();
     const full = await open({ roomIn: async () => -1 });
-    await full.take(ran(full, 'full', written));
-    expect(['tight', 'full'].filter(copyOf)).toEqual(['tight']);
-    expect(said.at(-1)).toMatch(/^Not kept from web.1: the SQLite database/);
+    await full.take(ran(full, 'small', { 'a.db': database('milk') }));
+    expect(readdirSync(join(copyOf('small')!, 'files/app'))).toEqual(['a.db']);
   });
+
+  test.each(['room', 'a request', 'expiry'])(
+    'stays in its dyno while it fits no copy, until %s',
+    async (end) => {
+      const { dir, open, ran, copyOf, folders } = await stageTrash();
+      let room = -1;
+      const first = await open({ roomIn: async () => room });
+      const dyno = ran(first, 'large', {
+        'storage/a.db': database('milk'),
+        'storage/film': 'x'.repeat(17 * 2 ** 20),
+      });
+      await first.take(dyno);
+      const { left } = await open({ roomIn: async () => room });
+      await left.settle(dyno);
+      const state = async () => [
+        await leftDynos(dir),
+        await sparedDynos(dir),
+        existsSync(join(dir, 'dynos/large')),
+      ];
+      expect(await state()).toEqual([new Set([dyno]), new Set([dyno]), true]);
+      expect(readdirSync(copyOf(dyno)!)).toEqual(['note.json']);
+      if (end === 'room') room = 2 ** 30;
+      if (end === 'expiry') for (const days of [0, 7]) await folders.sweep(days * 86_400_000);
+      await (end === 'a request' ? left.fetch(dynoCopyId(dyno), 60_000) : left.settle(dyno));
+      expect(await state()).toEqual([new Set(), new Set(), false]);
+      const copy = copyOf(dyno);
+      expect(copy && readdirSync(join(copy, 'files/app-storage'))).toEqual(
+        end === 'expiry' ? undefined : ['a.db', 'film'],
+      );
+    },
+  );
 
   test('stays with a destroyed app, and goes with a purged one', async () => {
     const { open, ran, copyOf, ledger } = await stageTrash();

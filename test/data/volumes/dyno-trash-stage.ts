@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, utimesSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pino } from 'pino';
 import { DynoTrash, type DynoTrashParts } from '../../../agent/data/volumes/unkept/dyno-trash.ts';
@@ -22,6 +22,7 @@ export async function dynoTrashStage(dir: string) {
     leftFiles: async (dyno) => leftProcessFiles(filesOf(dyno)),
     scanLeftFiles: (dyno) => scanLeftProcessFiles(filesOf(dyno)),
     remove: async () => {},
+    removeLeft: async (dyno) => rmSync(filesOf(dyno).dir, { recursive: true }),
   };
   /** As after a start of the agent. */
   const open = (parts: Partial<DynoTrashParts> = {}) =>

@@ -8,6 +8,7 @@ import { VolumeFolders } from '../../../agent/data/volumes/volume-folders.ts';
 import type { VolumeId } from '../../../src/ids.ts';
 import { WatchedDisk } from '../../helpers/watched-disk.ts';
 import type { OpenOrder } from '../../../src/data/volumes/open-orders.ts';
+import type { LeftDynos } from '../../../agent/data/volumes/unkept/left-dynos.ts';
 import type { DynoTrash } from '../../../agent/data/volumes/unkept/dyno-trash.ts';
 import { database, dynoTrashStage } from './dyno-trash-stage.ts';
 
@@ -116,7 +117,28 @@ test("a dyno's data is durable in the trash before it is called kept, and before
     'sync volumes/.trash',
     'say',
     'say',
-    'say',
     'rm unsearched/old',
   ]);
+});
+
+test('a left dyno is marked before it is called kept, and its files go only after a durable copy', async () => {
+  const disk = new WatchedDisk();
+  const { open, ran, runtime } = await dynoTrashStage(disk.dir);
+  let room = -1;
+  const trash = await open({
+    logs: { append: () => disk.note('say') },
+    roomIn: async () => room,
+    runtime: { ...runtime, removeLeft: async () => disk.note('remove dyno') },
+  });
+  const dyno = ran(trash, 'old', { 'a.db': database().repeat(17 * 1024) });
+  const leaving = (await disk.steps(() => trash.take(dyno))).join('\n');
+  expect(leaving).toMatch(
+    /old\.left\nsync unsearched\n[^]*sync volumes\/\.trash\n[^]*replace unsearched\/old\.left\nsay/,
+  );
+  room = 2 ** 30;
+  const left: LeftDynos = trash.left;
+  const copying = (await disk.steps(() => left.settle(dyno))).join('\n');
+  expect(copying).toMatch(
+    /syncfs [^]*\nrename .*files\nsync .*\nreplace .*note\.json\n[^]*remove dyno\nrm unsearched\/old\.left$/,
+  );
 });

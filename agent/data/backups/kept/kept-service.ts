@@ -121,9 +121,10 @@ async function* described(
 }
 
 /** A list shows no more than this, and one path beyond it tells that there are more. */
-function briefly({ kept, lost }: TrashedData): TrashedData {
+function briefly({ kept, lost, isLeft }: TrashedData): TrashedData {
   const first = <T>(list: readonly T[]): readonly T[] => list.slice(0, PATHS_LISTED_MAX + 1);
   return {
+    isLeft,
     kept: first(kept).map((data) => ({ ...data, databases: first(data.databases) })),
     lost: first(lost).map(({ data, why }) => ({ data: { ...data, databases: first(data.databases) }, why })),
   };

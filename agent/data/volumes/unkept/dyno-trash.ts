@@ -6,17 +6,23 @@
  * 3. The data is copied and synced, and enters the trash by one rename. Surplus copies of its type go only then.
  * 4. The record is deleted, and the dyno may be removed.
  *
+ * Data that is too large for step 3, or has no room, stays in the dyno: see left-dynos.ts.
+ *
  * The next agent continues with the records that it finds. A copy's name has its dyno, so no dyno gets two.
  */
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
-import { z } from 'zod';
 import { moveDurably, syncFileSystem } from '../../../../outside/replace.ts';
 import { dynoCopyId, type DynoFate, endedDataResource } from '../../../../src/api/data/ended-data.ts';
+import { holdersOf } from '../../../../src/api/data/unkept.ts';
 import { sortUnkept } from '../../../../src/data/volumes/sort-unkept.ts';
-import { surplusCopies } from '../../../../src/data/volumes/surplus-copies.ts';
-import type { AppId, DynoId, ReleaseId } from '../../../../src/ids.ts';
+import {
+  surplusCopies,
+  TYPE_BYTES_MAX,
+  TYPE_COPIES_MAX,
+} from '../../../../src/data/volumes/surplus-copies.ts';
+import type { AppId, DynoId } from '../../../../src/ids.ts';
 import type { Logs } from '../../../../src/interfaces/logs.ts';
 import type { LeftFiles, Runtime } from '../../../../src/interfaces/runtime.ts';
 import type { TrashableDyno } from '../../../../src/interfaces/unkept-files.ts';
@@ -37,42 +43,30 @@ import {
   type UnkeptData,
   unkeptPaths,
 } from '../../../../src/lib/reports/unkept-data.ts';
-import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
 import { UNTIL_STUCK } from '../../../lib/chores/chore-types.ts';
 import type { Chores } from '../../../lib/chores/chores.ts';
 import { deleteCopy, DELETING } from '../../../lib/files/disk-copies.ts';
 import { namesOf } from '../../../lib/files/disk.ts';
-import { COPY_NOTE, readCopyNote } from '../../../lib/files/dyno-copy-note.ts';
-import { reserveOf } from '../../../lib/files/keep-room.ts';
-import { unsearchedFolder } from '../../../lib/spared-dynos.ts';
+import { COPY_NOTE, type CopyNote, readCopyNote } from '../../../lib/files/dyno-copy-note.ts';
+import { freeBytesOf, reserveOf } from '../../../lib/files/keep-room.ts';
+import { LEFT, unsearchedFolder } from '../../../lib/spared-dynos.ts';
 import { oneAtATime } from '../../../lib/waiting/one-at-a-time.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
 import { Semaphore } from '../../../lib/waiting/semaphore.ts';
 import { unlessLate } from '../../../lib/waiting/unless-late.ts';
 import type { VolumeFolders } from '../volume-folders.ts';
+import { type DynoRecord, readDynoRecord } from './dyno-record.ts';
+import { LeftDynos } from './left-dynos.ts';
 
 /** A killed dyno has this long to exit. */
 const [EXIT_MS, POLL_MS] = [10_000, 100];
 /** After that, the dyno is removed anyway, because its volumes and the host's shutdown wait for it. */
 const TRIES_MAX = 3;
 const LOOKS_AT_ONCE = 2;
+/** A copy of this size may lie in the disk's reserve, where it takes less than the whole dyno would. */
+const SMALL_BYTES = 16 * 2 ** 20;
 /** Bounds what commands can learn about dynos that have ended. */
 const [FATE_KEPT_MS, FATES_MAX] = [30 * 60_000, 200];
-
-const recordShape = z.object({
-  app: z.string().transform((id) => id as AppId),
-  release: z.string().transform((id) => id as ReleaseId),
-  type: z.string(),
-  index: z.int(),
-  isOneOff: z.boolean(),
-  format: z.enum(['slug', 'image']),
-  mounts: z.array(z.string()),
-  since: z.number(),
-  hidden: z.array(z.string()).exactOptional(),
-});
-
-/** `hidden` has the folders that a new mount is about to hide. */
-type DynoRecord = TrashableDyno & { readonly hidden?: readonly string[] };
 
 type Entry = {
   record: DynoRecord;
@@ -88,7 +82,7 @@ type Entry = {
 
 export type DynoTrashParts = {
   readonly dataDir: string;
-  readonly runtime: Pick<Runtime, 'leftFiles' | 'scanFiles' | 'scanLeftFiles' | 'remove'>;
+  readonly runtime: Pick<Runtime, 'leftFiles' | 'scanFiles' | 'scanLeftFiles' | 'remove' | 'removeLeft'>;
   readonly folders: Pick<VolumeFolders, 'scratch'>;
   readonly view: () => Pick<View, 'apps'>;
   /** The value of `DISPOSABLE_VAR` in the dyno's release. */
@@ -101,6 +95,7 @@ export type DynoTrashParts = {
 };
 
 export class DynoTrash {
+  readonly left: LeftDynos;
   readonly #parts: DynoTrashParts;
   readonly #records: string;
   readonly #trash: string;
@@ -119,16 +114,24 @@ export class DynoTrash {
     this.#parts = parts;
     this.#records = unsearchedFolder(parts.dataDir);
     this.#trash = join(parts.dataDir, 'volumes', '.trash');
+    this.left = new LeftDynos({
+      ...parts,
+      records: this.#records,
+      copyOf: async (dyno) => (await this.#copies()).find(({ id }) => id === dynoCopyId(dyno))?.path,
+      addNote: (dyno, record) => this.#addNote(dyno, record),
+      room: () => this.#room(),
+    });
   }
 
   static async open(parts: DynoTrashParts): Promise<DynoTrash> {
     const trash = new DynoTrash(parts);
-    for (const dyno of await namesOf(trash.#records)) {
-      const path = join(trash.#records, dyno);
-      const record = recordShape.safeParse(jsonOrNull(await readFile(path, 'utf8').catch(() => ''))).data;
+    for (const name of await namesOf(trash.#records)) {
+      const path = join(trash.#records, name);
+      const record = name.endsWith('.new') ? undefined : await readDynoRecord(path);
       // A dyno that the runtime still lists gets a new one.
       if (record === undefined) await rm(path, { force: true }).catch(() => {});
-      else trash.#add(dyno as DynoId, record);
+      else if (name.endsWith(LEFT)) trash.left.adopt(name.slice(0, -LEFT.length) as DynoId, record);
+      else trash.#add(name as DynoId, record);
     }
     for (const dyno of trash.#entries.keys()) trash.#unlisted.add(dyno);
     for (const { app } of await trash.#copies()) trash.#owners.add(app);
@@ -144,6 +147,7 @@ export class DynoTrash {
   start(chores: Chores, release: (dyno: DynoId) => Promise<void>): void {
     const { runtime, view } = this.#parts;
     const left = this.#unlisted;
+    this.left.start(chores);
     chores.keepEach({
       name: 'search the files of earlier dynos',
       due: () => (runtime.scanLeftFiles === undefined ? [] : left),
@@ -168,7 +172,7 @@ export class DynoTrash {
 
   /** Call as a dyno starts or is adopted. The start does not wait for the disk. */
   expect(dyno: DynoId, record: TrashableDyno): void {
-    if (!this.#entries.has(dyno)) void this.#write(dyno, this.#add(dyno, record));
+    if (!this.#entries.has(dyno) && !this.left.has(dyno)) void this.#write(dyno, this.#add(dyno, record));
   }
 
   /** Notes the result of a look into the running dyno, so that the last look cannot miss those databases. */
@@ -208,7 +212,7 @@ export class DynoTrash {
     await unlessLate(taking, withinMs);
     // There is nothing to forecast yet if a busy Docker Engine has not answered.
     if (this.#entries.get(dyno)?.found.length === 0) await unlessLate(taking, 2 * withinMs);
-    return this.#fates.get(dyno)?.fate ?? (await this.#forecast(dyno, undefined));
+    return this.#fates.get(dyno)?.fate ?? this.#forecast(dyno);
   }
 
   /**
@@ -273,10 +277,29 @@ export class DynoTrash {
     const { runtime } = this.#parts;
     if (runtime.scanLeftFiles === undefined || this.#isPurged(entry.record.app)) return;
     const files = await this.#untilExited(dyno);
-    const known = entry.found.flatMap((data) => (data.databases.length === 0 ? [] : unkeptPaths(data)));
-    const scan = await this.#looks.run(this.#signal(), async () => runtime.scanLeftFiles?.(dyno, known));
-    entry.found = scan == null ? [] : this.#sort(entry.record, scan);
-    if (entry.found.length > 0) await this.#inTurn(() => this.#copy(dyno, entry, files));
+    entry.found = await this.#lastLook(dyno, entry.record, entry.found);
+    if (entry.found.length === 0) return;
+    const { isUnfit } = await import('./stage-copy.ts');
+    try {
+      await this.#inTurn(() => this.#copy(dyno, entry, files));
+    } catch (error) {
+      if (!isUnfit(error)) throw error;
+      await entry.written;
+      await this.left.leave(dyno, entry.record);
+      this.#tell(dyno, entry, { kept: asParts(entry.found), lost: [], isLeft: true });
+    }
+  }
+
+  async #lastLook(
+    dyno: DynoId,
+    record: DynoRecord,
+    earlier: readonly UnkeptData[],
+  ): Promise<readonly UnkeptData[]> {
+    const known = earlier.flatMap((data) => (data.databases.length === 0 ? [] : unkeptPaths(data)));
+    const scan = await this.#looks.run(this.#signal(), async () =>
+      this.#parts.runtime.scanLeftFiles?.(dyno, known),
+    );
+    return scan == null ? [] : this.#sort(record, scan);
   }
 
   async #untilExited(dyno: DynoId): Promise<LeftFiles> {
@@ -291,85 +314,112 @@ export class DynoTrash {
   }
 
   async #copy(dyno: DynoId, entry: Entry, files: LeftFiles): Promise<void> {
-    const { record, found, tries } = entry;
-    const [id, earlier] = [dynoCopyId(dyno), await this.#copies()];
+    const { record, found, tries, endedAt = Date.now() } = entry;
     if (this.#isPurged(record.app)) return;
-    if (earlier.every((copy) => copy.id !== id)) {
-      const limit = await this.#limit();
-      if (limit.bytes <= 0) return this.#tell(dyno, entry, lossOf(found, limit.why));
+    if ((await this.#copies()).every(({ id }) => id !== dynoCopyId(dyno))) {
+      const room = await this.#room();
+      const small = Math.min(SMALL_BYTES, (await freeBytesOf(this.#trash)) / 4);
+      const bytesMax = Math.min(TRASHED_BYTES_MAX, Math.max(room, small));
       await using staged = await this.#parts.folders.scratch();
       // A command that only reads an image's VOLUME has nothing to lose. An archive has whole seconds.
       const since = record.isOneOff ? record.since - 1_000 : 0;
-      const staging = { files, mounts: record.mounts, limit, since, isLastTry: tries >= TRIES_MAX };
-      const { stageCopy } = await import('./stage-copy.ts');
-      const note = await stageCopy(join(staged.path, COPY_FILES), found, staging);
-      if (note.kept.length + note.lost.length === 0) return;
-      await writeFile(join(staged.path, COPY_NOTE), JSON.stringify(note));
-      await syncFileSystem(staged.path);
-      // Copies are ordered by their dynos' ends, even if the clock has been set back since.
-      const future = earlier.filter((copy) => copy.at >= Date.now()).map((copy) => copy.at + 1);
-      const at = Math.max(entry.endedAt ?? 0, ...future);
-      await moveDurably(staged.path, join(this.#trash, dynoCopyFolder({ ...record, at, id })));
-      this.#owners.add(record.app);
-      this.#tell(dyno, entry, note);
+      const staging = { files, mounts: record.mounts, bytesMax, since, isLastTry: tries >= TRIES_MAX };
+      const [{ stageCopy }, { sumOfFolder }] = await Promise.all([
+        import('./stage-copy.ts'),
+        import('./measure-data.ts'),
+      ]);
+      const dir = join(staged.path, COPY_FILES);
+      const made = await stageCopy(dir, found, staging);
+      if (made.kept.length + made.lost.length === 0) return;
+      // Larger copies reach the limit of bytes before that of their number.
+      const isTiny = made.kept.length > 0 && made.weight <= TYPE_BYTES_MAX / TYPE_COPIES_MAX;
+      const sum = isTiny ? await sumOfFolder(dir).catch(() => undefined) : undefined;
+      await this.#enter(staged.path, dyno, record, endedAt, { ...made, sum, isTight: made.weight > room });
+      this.#tell(dyno, entry, made);
     }
     await this.#dropSurplus(record.app);
   }
 
+  /** After a restart, only the dyno's files tell what it has. */
+  async #addNote(dyno: DynoId, record: DynoRecord): Promise<void> {
+    const entry = this.#entries.get(dyno);
+    const files = await this.#untilExited(dyno);
+    const found = entry?.found ?? (await this.#lastLook(dyno, record, []));
+    if (found.length === 0) return;
+    const weight = await (await import('./measure-data.ts')).measureLeft(files, found);
+    await this.#inTurn(async () => {
+      if (this.#isPurged(record.app)) return;
+      const isTight = weight > (await this.#room());
+      const note = { ...lossOf(found, isTight ? 'no_room' : 'too_large'), isLeft: true, weight, isTight };
+      await using staged = await this.#parts.folders.scratch();
+      await this.#enter(staged.path, dyno, record, entry?.endedAt ?? Date.now(), note);
+      await this.#dropSurplus(record.app);
+    });
+  }
+
+  async #enter(
+    staged: string,
+    dyno: DynoId,
+    record: DynoRecord,
+    endedAt: number,
+    note: CopyNote,
+  ): Promise<void> {
+    await writeFile(join(staged, COPY_NOTE), JSON.stringify({ ...note, ranMs: endedAt - record.since }));
+    await syncFileSystem(staged);
+    // Copies are ordered by their dynos' ends, even if the clock has been set back since.
+    const future = (await this.#copies()).filter((copy) => copy.at >= Date.now()).map((copy) => copy.at + 1);
+    const name = dynoCopyFolder({ ...record, at: Math.max(endedAt, ...future), id: dynoCopyId(dyno) });
+    await moveDurably(staged, join(this.#trash, name));
+    this.#owners.add(record.app);
+  }
+
   async #dropSurplus(app: AppId): Promise<void> {
-    const weighed = [];
+    const sized = [];
     for (const copy of (await this.#copies()).filter((each) => each.app === app)) {
       const note = await readCopyNote(copy.path);
+      const hasData = note?.isLeft === true || note?.kept.length !== 0;
       // A copy with a damaged note stays until it expires.
-      if (note !== null) weighed.push({ ...copy, weight: note.kept.length === 0 ? null : note.weight });
+      if (note !== null) sized.push({ ...note, ...copy, bytes: hasData ? note.weight : null });
     }
-    for (const { path, id, type, index, weight } of surplusCopies(weighed)) {
+    for (const { path, id, type, index, bytes } of surplusCopies(sized)) {
       await deleteCopy(path);
       for (const known of this.#fates.values())
         if (dynoCopyId(known.fate.dyno) === id) known.fate = { ...known.fate, state: 'displaced' };
-      const text = `Deleted the data ${id} of this earlier dyno from the trash, which keeps the newest and the largest copy of ${type}`;
-      if (weight !== null)
+      const text = `Deleted the data ${id} of this earlier dyno from the trash, which has no room for more copies of ${type}`;
+      if (bytes !== null)
         this.#parts.logs.append({ app, source: 'heroku', process: `${type}.${index}`, text });
     }
   }
 
   async #lookInto(dyno: DynoId, entry: Entry, withinMs: number): Promise<DynoFate | null> {
     const { runtime } = this.#parts;
-    const look = async (): Promise<FileScan | null> => {
+    const look = async (): Promise<void> => {
       const scan = entry.taking === null ? await runtime.scanFiles?.(dyno).catch(() => null) : null;
       // The last look has begun if the dyno has exited, and it knows better.
-      if (scan == null || entry.taking !== null) {
-        await entry.taking;
-        return null;
-      }
-      entry.found = this.#sort(entry.record, scan);
-      return scan;
+      if (scan == null || entry.taking !== null) await entry.taking;
+      else entry.found = this.#sort(entry.record, scan);
     };
-    const scan = await unlessLate(look(), withinMs).catch(() => null);
-    return this.#forecast(dyno, scan === 'late' ? undefined : scan?.sizes);
+    await unlessLate(look(), withinMs).catch(() => null);
+    return this.#forecast(dyno);
   }
 
-  /** Only the sizes of databases are known ahead. */
-  async #forecast(dyno: DynoId, sizes: FileScan['sizes']): Promise<DynoFate | null> {
+  #forecast(dyno: DynoId): DynoFate | null {
     const entry = this.#entries.get(dyno);
     if (entry === undefined || entry.found.length === 0) return null;
-    const { bytes, why } = await this.#limit();
-    const fits = (data: UnkeptData): boolean =>
-      unkeptPaths(data).reduce((sum, path) => sum + (sizes?.get(path) ?? 0), 0) < bytes;
-    const kept = entry.found.filter(fits).map((data) => ({ ...data, part: 'pending' }));
-    const { lost } = lossOf(
-      entry.found.filter((data) => !fits(data)),
-      why,
-    );
     const { type, index, since } = entry.record;
-    return { dyno, type, index, state: 'running', kept, lost, ageMs: Date.now() - since };
+    return {
+      dyno,
+      type,
+      index,
+      state: 'running',
+      kept: asParts(entry.found),
+      lost: [],
+      ageMs: Date.now() - since,
+    };
   }
 
-  async #limit(): Promise<{ readonly bytes: number; readonly why: Loss }> {
-    const room = (await this.#parts.roomIn?.(this.#trash)) ?? (await reserveOf(this.#trash)).roomBytes;
-    return room < TRASHED_BYTES_MAX
-      ? { bytes: room, why: 'no_room' }
-      : { bytes: TRASHED_BYTES_MAX, why: 'too_large' };
+  async #room(): Promise<number> {
+    return (await this.#parts.roomIn?.(this.#trash)) ?? (await reserveOf(this.#trash)).roomBytes;
   }
 
   #sort(record: DynoRecord, scan: FileScan): readonly UnkeptData[] {
@@ -384,7 +434,7 @@ export class DynoTrash {
     ];
   }
 
-  #tell(dyno: DynoId, { record, endedAt = Date.now() }: Entry, { kept, lost }: TrashedData): void {
+  #tell(dyno: DynoId, { record, endedAt = Date.now() }: Entry, { kept, lost, isLeft }: TrashedData): void {
     if (kept.length + lost.length === 0) return;
     const { app, type, index } = record;
     const fate: DynoFate = { dyno, type, index, state: 'ended', kept, lost };
@@ -392,7 +442,10 @@ export class DynoTrash {
     for (const [each, known] of this.#fates)
       if (this.#fates.size >= FATES_MAX || now - known.endedAt > FATE_KEPT_MS) this.#fates.delete(each);
     this.#fates.set(dyno, { fate, record, endedAt });
-    for (const text of endedDataResource(this.#parts.view().apps.get(app)?.name ?? app, fate).lines)
+    const owner = this.#parts.view().apps.get(app);
+    const [volume] = owner === undefined ? [] : holdersOf(owner, type, kept);
+    const { lines } = endedDataResource(owner?.name ?? app, { ...fate, isLeft }, { volume: volume?.name });
+    for (const text of lines)
       this.#parts.logs.append({ app, source: 'heroku', process: `${type}.${index}`, text });
   }
 
@@ -437,4 +490,9 @@ export class DynoTrash {
 
 function lossOf(all: readonly UnkeptData[], why: Loss): TrashedData {
   return { kept: [], lost: all.map((data) => ({ data, why })) };
+}
+
+/** For a message about data that has no copy yet. */
+function asParts(all: readonly UnkeptData[]): TrashedData['kept'] {
+  return all.map((data) => ({ ...data, part: 'pending' }));
 }

@@ -5,7 +5,6 @@ import { PlatformError } from '../../../../src/errors.ts';
 import type { LeftFiles } from '../../../../src/interfaces/runtime.ts';
 import {
   DATABASE_PARTS,
-  type Loss,
   partName,
   type TrashedData,
   type UnkeptData,
@@ -13,27 +12,35 @@ import {
 import { isNoSpace } from '../../../lib/files/no-space.ts';
 import { removeTree } from '../../../lib/files/remove-tree.ts';
 import { copyOut, folderRights } from './copy-out.ts';
-import { weighCopy } from './weigh-copy.ts';
+import { measureFolder } from './measure-data.ts';
 
 export type Staging = {
   readonly files: LeftFiles;
   /** The paths of the dyno's volumes and host folders. */
   readonly mounts: readonly string[];
-  /** The most that the copy may take, and what sets that limit. */
-  readonly limit: { readonly bytes: number; readonly why: Loss };
+  readonly bytesMax: number;
   /** A folder without databases counts only with a file from after this time, in wall ms. */
   readonly since: number;
   /** Makes unreadable data a loss. Otherwise it fails the whole copy, which can then be tried again. */
   readonly isLastTry: boolean;
 };
 
-class OverLimit extends Error {}
+class DoesNotFit extends Error {}
 
-/** Copies as much of a dyno's data as fits, with one folder in `dir` for each part. A folder that does not fit gives its databases. */
+/** Whether a copy has failed because it exceeds `bytesMax`, or because the disk is full. */
+export function isUnfit(error: unknown): boolean {
+  return (
+    error instanceof DoesNotFit ||
+    isNoSpace(error) ||
+    (error instanceof PlatformError && error.code === 'disk_full')
+  );
+}
+
+/** Copies a dyno's data, with one folder in `dir` for each part. An unreadable folder gives its databases. */
 export async function stageCopy(
   dir: string,
   unkept: readonly UnkeptData[],
-  { files, mounts, limit, since, isLastTry }: Staging,
+  { files, mounts, bytesMax, since, isLastTry }: Staging,
 ): Promise<TrashedData & { readonly weight: number }> {
   const kept: TrashedData['kept'][number][] = [];
   const lost: TrashedData['lost'][number][] = [];
@@ -41,7 +48,7 @@ export async function stageCopy(
   async function* counted(tar: Readable): AsyncGenerator<Buffer> {
     for await (const chunk of tar as AsyncIterable<Buffer>) {
       usedBytes += chunk.length;
-      if (usedBytes > limit.bytes) throw new OverLimit();
+      if (usedBytes > bytesMax) throw new DoesNotFit();
       yield chunk;
     }
   }
@@ -50,34 +57,31 @@ export async function stageCopy(
     return tar && Readable.from(counted(tar), { objectMode: false });
   };
   const others = [...mounts, ...unkept.flatMap(({ folder, isWhole }) => (isWhole ? folder : []))];
-  async function fits(data: UnkeptData, into: string): Promise<boolean> {
+  async function copies(data: UnkeptData, into: string): Promise<boolean> {
     const before = usedBytes;
     try {
       await mkdir(into, { recursive: true, mode: 0o755 });
       return (await copyOut(limited, data, others, into)).length === 0;
     } catch (error) {
-      const isFull = isNoSpace(error) || (error instanceof PlatformError && error.code === 'disk_full');
-      const why = error instanceof OverLimit ? limit.why : isFull ? 'no_room' : 'unreadable';
-      if (why === 'unreadable' && !isLastTry) throw error;
+      if (isUnfit(error) || !isLastTry) throw error;
       usedBytes = before;
-      lost.push({ data: data.isWhole ? { ...data, databases: [] } : data, why });
+      lost.push({ data: data.isWhole ? { ...data, databases: [] } : data, why: 'unreadable' });
       if (data.isWhole) await removeTree(into);
       else for (const end of DATABASE_PARTS) await rm(join(into, data.databases[0] + end), { force: true });
       return false;
     }
   }
-  // Single databases come first, because a folder of uploads could take all the room.
   for (const { folder, databases, isWhole } of unkept.toSorted((a, b) => +a.isWhole - +b.isWhole)) {
     const part = partName(
       folder,
       kept.map((each) => each.part),
     );
     const into = join(dir, part);
-    const hasAll = isWhole && (await fits({ folder, databases, isWhole }, into));
+    const hasAll = isWhole && (await copies({ folder, databases, isWhole }, into));
     const names: string[] = [];
     for (const name of databases)
-      if (hasAll || (await fits({ folder, databases: [name], isWhole: false }, into))) names.push(name);
-    const found = hasAll || names.length > 0 ? await weighCopy(into, names) : null;
+      if (hasAll || (await copies({ folder, databases: [name], isWhole: false }, into))) names.push(name);
+    const found = hasAll || names.length > 0 ? await measureFolder(into) : null;
     if (found === null || (names.length === 0 && found.writtenAt <= since)) {
       await removeTree(into);
       continue;
@@ -87,7 +91,7 @@ export async function stageCopy(
       await folderRights(into, data, await readdir(into))
     )(into);
     kept.push({ ...data, part });
-    weight += found.weight;
+    weight += found.bytes;
   }
   const partial = unkept.find(({ isPartial }) => isPartial === true);
   if (partial !== undefined) lost.push({ data: partial, why: 'unlisted' });

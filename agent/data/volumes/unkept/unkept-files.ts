@@ -61,6 +61,12 @@ const waitService: PeerService<{ readonly volume: VolumeId }, boolean> = {
   reply: z.boolean(),
 };
 
+const fetchService: PeerService<{ readonly copy: string }, boolean> = {
+  name: 'unkept-fetch',
+  request: z.object({ copy: z.string() }),
+  reply: z.boolean(),
+};
+
 const fatesService: PeerService<
   { readonly app: AppId; readonly agoMs: number; readonly withinMs: number },
   readonly DynoFate[]
@@ -112,6 +118,7 @@ export function openUnkeptFiles({ mesh, localPeer, closing, watch, keeper, trash
   serve(mesh, hideService, (asked) => hideHere(asked.app, asked.type, asked.folder));
   serve(mesh, lookService, (asked) => watch.lookAt(asked.app));
   serve(mesh, keepService, (order) => keeper.accept(order).then(() => null));
+  serve(mesh, fetchService, (asked) => trash.left.fetch(asked.copy, WAIT_MS));
   serve(mesh, waitService, (asked) => keeper.isKept(asked.volume, WAIT_MS));
   return {
     async look(id, withinMs = LOOK_MS) {
@@ -163,6 +170,13 @@ export function openUnkeptFiles({ mesh, localPeer, closing, watch, keeper, trash
         return found === 'late' ? [] : found;
       });
       return (await Promise.all(answers)).flat();
+    },
+    async fetch(peer, copy) {
+      const isWhole = (): Promise<boolean> =>
+        peer === mesh.self
+          ? trash.left.fetch(copy, WAIT_MS)
+          : askPeer(mesh, peer, fetchService, { copy }, { withinMs: ASK_MS });
+      while (!(await isWhole())) continue;
     },
     async keep(peer, order) {
       if (peer === mesh.self) await keeper.accept(order);

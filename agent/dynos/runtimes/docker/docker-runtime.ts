@@ -45,7 +45,7 @@ import { containerWriter, writableFolders } from '../freezing/container-writer.t
 import { DynoFreezer } from '../freezing/dyno-freezer.ts';
 import { MapsHelper } from '../freezing/maps-helper.ts';
 import { adoptDyno, dynoIdOf } from './adopt.ts';
-import { dynosAmong, NetworkHolders } from './networks/network-holders.ts';
+import { dynosAmong, NetworkHolders, networkHolderIdOf } from './networks/network-holders.ts';
 import { copyOutOf } from './copy-out.ts';
 import type { DockerDyno } from './docker-dyno.ts';
 import { DynoMaker } from './dyno-maker.ts';
@@ -75,7 +75,8 @@ import type { Place } from '../../../../src/place.ts';
 import { runInIsolatedContainer } from './run-isolated.ts';
 import { LogPositions } from './output/log-positions.ts';
 import type { FileScan } from '../../../../src/lib/reports/unkept-data.ts';
-import { sparedDynos } from '../../../lib/spared-dynos.ts';
+import { withStandIns } from './stand-ins.ts';
+import { leftDynos, sparedDynos } from '../../../lib/spared-dynos.ts';
 import { leftContainerFiles, scanContainerFiles } from './own-files.ts';
 import { scanLeftContainer } from './left-scan.ts';
 import { DEFAULT_STACK } from '../../../../src/stacks.ts';
@@ -192,7 +193,10 @@ class DockerRuntime implements Runtime {
 
   async list(lastSeq: (dyno: DynoId) => number): Promise<readonly FoundDyno[]> {
     const parts = this.#parts;
-    const all = dynosAmong(await ownContainers(parts), parts.network.name);
+    const left = await leftDynos(parts.dir);
+    const all = dynosAmong(await ownContainers(parts), parts.network.name).filter(
+      ({ Labels }) => !left.has(dynoIdOf(Labels)),
+    );
     const news = all.filter(({ Labels, State }) => State !== 'created' && !this.#dynos.has(dynoIdOf(Labels)));
     const adopted = await Promise.all(
       news.map((each) => adoptDyno(each, { parts, lastSeq, emit: this.#emit })),
@@ -285,10 +289,17 @@ class DockerRuntime implements Runtime {
   async remove(dyno: DynoId): Promise<void> {
     const known = this.#dynos.get(dyno);
     if (known === undefined) return;
+    const isLeft = (await leftDynos(this.#parts.dir)).has(dyno);
     known.close();
     this.#dynos.delete(dyno);
-    await this.freezer.whileThawed(dyno, () => this.#discard(known));
+    await this.freezer.whileThawed(dyno, () => this.#discard(known, isLeft));
     this.freezer.forget(dyno);
+  }
+
+  async removeLeft(dyno: DynoId): Promise<void> {
+    const found = await this.#containerOf(dyno);
+    if (found !== undefined)
+      await discardDyno(this.#parts, dyno, [networkHolderIdOf(found.Labels), found.Id]);
   }
 
   async collect(keepSlugs: ReadonlySet<string>): Promise<void> {
@@ -327,7 +338,8 @@ class DockerRuntime implements Runtime {
   async leftFiles(dyno: DynoId): Promise<LeftFiles | null> {
     const found = await this.#containerOf(dyno);
     if (found === undefined) return () => Promise.resolve(null);
-    return isAlive(found.State) ? null : leftContainerFiles(this.#parts.engine.getContainer(found.Id));
+    if (isAlive(found.State)) return null;
+    return withStandIns(this.#parts, found, leftContainerFiles(this.#parts.engine.getContainer(found.Id)));
   }
 
   async scanLeftFiles(dyno: DynoId, known: readonly string[]): Promise<FileScan | null> {
@@ -452,9 +464,12 @@ class DockerRuntime implements Runtime {
     this.#parts.tasks.run('follow dyno', () => dyno.run());
   }
 
-  async #discard({ parts: { dyno, container, networkHolder } }: DockerDyno): Promise<void> {
+  async #discard(
+    { parts: { dyno, container, networkHolder } }: DockerDyno,
+    isLeft: boolean = false,
+  ): Promise<void> {
     // The holder goes first. Left alone it would be reused, with any changes that root made to its /etc/hosts.
-    await discardDyno(this.#parts, dyno, [networkHolder, container.id]);
+    await discardDyno(this.#parts, dyno, [networkHolder, isLeft ? undefined : container.id]);
   }
 
   #onContainer({ container, what, labels }: ContainerEvent): void {

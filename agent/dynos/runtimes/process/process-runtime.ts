@@ -52,7 +52,7 @@ import type { Setbacks } from '../../../../src/interfaces/setbacks.ts';
 import type { Problem } from '../../../../src/monitoring/problems/problem-types.ts';
 import { runInIsolatedSandbox } from './run-isolated.ts';
 import type { FileScan } from '../../../../src/lib/reports/unkept-data.ts';
-import { sparedDynos } from '../../../lib/spared-dynos.ts';
+import { leftDynos, sparedDynos } from '../../../lib/spared-dynos.ts';
 import { leftProcessFiles, scanLeftProcessFiles, scanProcessFiles } from './own-files.ts';
 import { Chores } from '../../../lib/chores/chores.ts';
 import { ResolverFiles } from './resolver-files.ts';
@@ -248,8 +248,13 @@ class ProcessRuntime implements Runtime {
     this.freezer.forget(dyno);
     this.#dynos.forget(dyno);
     this.#split.delete(dyno);
-    await this.#places.remove(dyno);
+    if ((await leftDynos(this.#parts.dir)).has(dyno)) await this.#parts.cgroups?.remove(dyno);
+    else await this.#places.remove(dyno);
     await this.#closePorts();
+  }
+
+  removeLeft(dyno: DynoId): Promise<void> {
+    return this.#places.remove(dyno);
   }
 
   async collect(keepSlugs: ReadonlySet<string>): Promise<void> {
