@@ -295,6 +295,14 @@ test('a restore replaces nothing if its source fails at the end', async () => {
   expect(content()).toBe('old');
 });
 
+test("a restore replaces no single file in a database server's data", async () => {
+  const { restores, folders, content } = await host();
+  writeFileSync(join(folders.path(VOLUME, AT_A.copy), 'PG_VERSION'), '15');
+  const restoring = restores.replacePaths(REF, '', (dir) => fill(dir).then(() => ['file']));
+  await expect(restoring).rejects.toThrow('would damage its database');
+  expect(content()).toBe('old');
+});
+
 test('a restore that fails after its op keeps both copies, and is finished later', async () => {
   const { restores, folders, content, reconcile, count } = await host();
   vi.spyOn(folders, 'take').mockImplementationOnce(fail);
