@@ -31,7 +31,7 @@ export type FileStep = Placed & {
   readonly journals: readonly SavedEntry[];
   readonly replaces: boolean;
   /** Another name of the same file, which is in the host folder by now. */
-  readonly twin?: string;
+  readonly twin?: string | undefined;
 };
 export type Step = FolderStep | FileStep;
 

@@ -92,7 +92,7 @@ async function restore(job: Job, scope: Scope, report: Report): Promise<Tally> {
       const result = await addBatch(job, batch, state, onBytes);
       ({ state } = result);
       doneBytes += batch.bytes;
-      await perform(result.unlinked.map(({ twin: _, ...step }) => step));
+      await perform(result.unlinked.map((step) => ({ ...step, twin: undefined })));
     }
   };
   await perform(stepsOf(plan));
