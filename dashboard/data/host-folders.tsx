@@ -22,6 +22,15 @@ export function HostFolders(): VNode | null {
         folders.map(
           ({ name, last_backup: last }) => last != null && <RunningRestore key={name} name={name} />,
         )}
+      {folders.flatMap(({ name, missing_mounts: missing = [] }) =>
+        missing.map((path) => (
+          <Notice
+            key={`${name}/${path}`}
+            tone="warning"
+            message={`The last backup of ${name} lacks the mount "${path}". Mount its disk again, or forget it.`}
+          />
+        )),
+      )}
       <Table
         rows={folders.map((folder) => ({ id: folder.name, ...folder }))}
         empty=""
@@ -57,7 +66,7 @@ function RunningRestore({ name }: { readonly name: string }): VNode | null {
 }
 
 function Actions({
-  folder: { name, backups, last_backup: last },
+  folder: { name, backups, last_backup: last, missing_mounts: missing = [] },
 }: {
   readonly folder: FolderResource;
 }): VNode {
@@ -80,11 +89,30 @@ function Actions({
             : 'Each backup of the cluster with restic then includes the folder, so its target needs room for it. The first one reads all files.'}
         </p>
       </DialogButton>
+      {missing.map((path) => (
+        <ForgetMount key={path} name={name} path={path} />
+      ))}
       {last != null && (
         <a class="button" href={filesLink(`backup.${last.id}.folder.${name}`)}>
           Browse or restore
         </a>
       )}
     </>
+  );
+}
+
+function ForgetMount({ name, path }: { readonly name: string; readonly path: string }): VNode {
+  const run = (): Promise<FolderResource> => api.post(`/kith/folders/${name}/forgotten-mounts`, { path });
+  return (
+    <DialogButton
+      label={`Forget "${path}"`}
+      title={`The mount "${path}" in ${name}`}
+      action={{ name: 'Forget', run }}
+    >
+      <p>
+        Do this if you have removed the disk on purpose. The backups that have its files then expire as usual.
+        Until then, a restore writes those files into the folder itself.
+      </p>
+    </DialogButton>
   );
 }

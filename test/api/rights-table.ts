@@ -373,6 +373,7 @@ user           read            GET    /kith/folders
 admin          global          POST   /kith/folder-checks
 admin          global          POST   /kith/folders
 admin          global          PATCH  /kith/folders/:folder
+admin          global          POST   /kith/folders/:folder/forgotten-mounts
 admin          global          GET    /kith/folders/:folder/restore
 admin          global          POST   /kith/folders/:folder/restore
 admin          global          DELETE /kith/folders/:folder

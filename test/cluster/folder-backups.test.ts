@@ -1,9 +1,9 @@
 // @module-tag restic
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import type { BackupResource } from '../../src/api/data/backup.ts';
 import type { FolderResource, FolderRestoreResource } from '../../src/api/data/folder.ts';
 import { useCluster } from './cluster.ts';
@@ -181,6 +181,38 @@ test('an admin can accept that the folder has shrunk', async () => {
   await ash.kith(['folders:add', 'photos', '--no-backup']);
   await ash.kith(['folders:add', 'photos', '--backup']);
   expect(await backUp()).toMatchObject({ status: 'succeeded' });
+});
+
+describe('a mount inside the folder', { tags: ['root'] }, () => {
+  const [second, point] = [join(cluster.dir, 'second'), at('my disk')];
+  const mount = () => execFileSync('mount', ['--bind', second, point]);
+  let whole = '';
+  afterAll(() => {
+    spawnSync('umount', [point]);
+    fs.rmSync(point, { recursive: true, force: true });
+  });
+
+  test('makes the backups partial while it is gone, and the last whole one stays', async () => {
+    writeFiles(second, { 'wedding.jpg': 'rings' });
+    fs.mkdirSync(point);
+    mount();
+    expect(await backUp()).toMatchObject({ status: 'succeeded' });
+    whole = await lastId();
+    execFileSync('umount', [point]);
+    for (const _ of [1, 2, 3]) expect((await backUp()).error).toContain('the mount "my disk"');
+    expect((await folder()).missing_mounts).toEqual(['my disk']);
+    expect((await ash.tryKith(['doctor'])).stdout).toContain("--forget-mount 'my disk'");
+    expect(await ash.kith(['backups', '--find', 'wedding'])).toContain(whole);
+  });
+
+  test('is no longer needed once an admin has forgotten it', async () => {
+    expect((await ash.tryKith(['folders:add', 'photos', '--forget-mount', 'typo'])).stderr).toContain(
+      '"my disk"',
+    );
+    await ash.kith(['folders:add', 'photos', '--forget-mount', `${point}/`]);
+    expect(await backUp()).toMatchObject({ status: 'succeeded' });
+    expect((await backups()).map(({ id }) => id)).not.toContain(whole);
+  });
 });
 
 test('a target inside the folder is left out of its backup', async () => {

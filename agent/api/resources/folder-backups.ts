@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import {
   folderResource,
   type FolderProgressResource,
@@ -11,12 +12,16 @@ import type { FileSearchResource, FoundFileResource } from '../../../src/api/fil
 import { comparedWith, missingFirst, VERSIONS_MAX } from '../../../src/api/files/file-versions.ts';
 import { decodeRaw } from '../../../src/api/files/raw-path.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
+import { mountsText, rememberedMounts } from '../../../src/data/backups/folder-mounts.ts';
+import { forgottenMounts, isForgotten } from '../../../src/ledger/folders/forgotten-mounts.ts';
 import { folderStates, hostOfFolder, whyNoFolderBackups } from '../../../src/data/backups/folder-rules.ts';
 import { mustFindFolder } from '../../../src/dynos/folders/mount-rules.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import { shortBackupId } from '../../../src/ledger/backups/describe-backup.ts';
 import { folderBackups } from '../../../src/ledger/backups/folder-backups.ts';
-import { FORMAT_WITH_FOLDER_BACKUPS } from '../../../src/ledger/format.ts';
+import { MOUNTS_MAX } from '../../../src/ledger/folders/folder-types.ts';
+import { FORMAT_WITH_EXACT_RESTORES, FORMAT_WITH_FOLDER_BACKUPS } from '../../../src/ledger/format.ts';
+import { isWithin } from '../../../src/lib/limits/mount-paths.ts';
 import { secondsLeft } from '../../../src/lib/text/time-left.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import type { PeerId } from '../../../src/ids.ts';
@@ -44,6 +49,47 @@ export async function chooseBackups(
     folder.last_backup == null ? null : `The backups that have "${name}" expire as new ones are made`;
   const warning = isOn ? whyNoFolderBackups(request.view()) : expiry;
   return ok({ ...folder, warnings: warning === null ? [] : [warning] });
+}
+
+/** Also forgets the mounts inside that one. */
+export async function forgetMount(
+  request: ApiRequest,
+  { path: given }: BodyOf<typeof folderEndpoints.forgetMount>,
+): Promise<Reply<FolderResource>> {
+  const [name, view] = [request.param('folder'), request.view()];
+  const places = mustFindFolder(view, name);
+  mustHaveUpgraded(request.peers(), FORMAT_WITH_EXACT_RESTORES, 'forgetting a mount');
+  const roots = [...places.values()].flatMap(({ path, realPath }) => [path, realPath]);
+  const paths = given.startsWith('/')
+    ? roots.map((root) => posix.relative(root, given))
+    : [posix.join(given, '.').replace(/\/$/, '')];
+  const all = rememberedMounts(view, name);
+  const chosen = all.filter((mount) => paths.some((path) => isWithin(path, mount.path)));
+  const known = [...new Set(all.map(({ path }) => path))];
+  if (chosen.length === 0)
+    throw notFound(
+      'mount',
+      `No backup of the folder "${name}" has a mount at ${JSON.stringify(given)}`,
+      known.length === 0
+        ? 'They have no mounts, so there is nothing to forget'
+        : `They have ${mountsText(known)}`,
+    );
+  const added = chosen.filter((mount) => !isForgotten(view, name, mount));
+  const forgotten = [...forgottenMounts(view, name), ...added].slice(-MOUNTS_MAX);
+  for (const [host, place] of places)
+    await request.command({
+      type: 'folder.set',
+      name,
+      host,
+      place: { ...place, forgottenMounts: forgotten },
+    });
+  const mounts = mountsText([...new Set(chosen.map(({ path }) => path))]);
+  return ok({
+    ...folderResource(request.view(), request.peers(), name),
+    warnings: [
+      `Backups of "${name}" no longer need ${mounts}, and those that have its files expire as usual. Until then, a restore writes those files into the folder itself`,
+    ],
+  });
 }
 
 export async function restoreFolder(

@@ -1,4 +1,5 @@
 import type { BodyOf } from '../../../src/api/endpoint.ts';
+import { forgottenMounts } from '../../../src/ledger/folders/forgotten-mounts.ts';
 import { howToFill } from '../../../src/data/backups/folder-rules.ts';
 import { folderEndpoints } from '../../../src/api/endpoints/kith-folders.ts';
 import { folderResource, type FolderResource } from '../../../src/api/data/folder.ts';
@@ -13,7 +14,7 @@ import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { peerNamed } from './backup-schedules.ts';
-import { chooseBackups, restoreFolder, showProgress } from './folder-backups.ts';
+import { chooseBackups, forgetMount, restoreFolder, showProgress } from './folder-backups.ts';
 
 /** How long a response waits for the hosts to report a new folder. */
 const SETTLE_MS = 10_000;
@@ -26,6 +27,7 @@ export const folderRoutes = [
   }),
   route(folderEndpoints.add, add),
   route(folderEndpoints.update, chooseBackups),
+  route(folderEndpoints.forgetMount, forgetMount),
   route(folderEndpoints.restore, restoreFolder),
   route(folderEndpoints.progress, showProgress),
   route(folderEndpoints.remove, (request) => remove(request, null)),
@@ -73,8 +75,13 @@ async function add(
         .view()
         .folders.get(name)
         ?.get(peer.id as PeerId)?.isUnfilled === true);
+  const forgotten = forgottenMounts(request.view(), name);
   for (const check of checks) {
-    const place = check.place && { ...check.place, ...(waits(check) && { isUnfilled: true as const }) };
+    const place = check.place && {
+      ...check.place,
+      ...(forgotten.length > 0 && { forgottenMounts: forgotten }),
+      ...(waits(check) && { isUnfilled: true as const }),
+    };
     await request.command({ type: 'folder.set', name, host: check.peer.id as PeerId, place });
   }
   const isSettled = (): boolean =>

@@ -7,6 +7,7 @@
  * 3. The runtime checks again at each start. A running container keeps the mount that it got, so it is restarted when
  *    the host has another (agent/dynos/runtimes/docker/folder-mounts.ts).
  */
+import { dequal } from 'dequal';
 import type { Logger } from 'pino';
 import { PlatformError } from '../../../src/errors.ts';
 import { stateText, type FolderState } from '../../../src/lib/reports/folder-state-text.ts';
@@ -63,8 +64,9 @@ export class FolderWatch implements HostFolders, Disposable {
     if (this.#isClosed) return;
     for (const name of this.#folders.keys()) if (!places.has(name)) this.#folders.delete(name);
     for (const [name, place] of places) {
-      if (this.#folders.get(name)?.place === place) continue;
-      this.#folders.set(name, { place, state: 'unchecked', mark: null });
+      const known = this.#folders.get(name);
+      if (known !== undefined && isSamePlace(known.place, place)) known.place = place;
+      else this.#folders.set(name, { place, state: 'unchecked', mark: null });
     }
     this.#report();
     this.#looks.wake();
@@ -132,6 +134,10 @@ export class FolderWatch implements HostFolders, Disposable {
       ),
     );
   }
+}
+
+function isSamePlace(a: FolderPlace, b: FolderPlace): boolean {
+  return dequal({ ...a, forgottenMounts: [] }, { ...b, forgottenMounts: [] });
 }
 
 /** Only a restore may use a folder that waits for its files. */

@@ -1,6 +1,7 @@
 import type { FolderResource } from '../../../src/api/data/folder.ts';
 import { restoreFailure, restoreProgress, restoreSummary } from '../../../src/api/data/folder-words.ts';
 import { stateText } from '../../../src/lib/reports/folder-state-text.ts';
+import { visibleText } from '../../../src/lib/text/visible-text.ts';
 import type { Context } from '../line/context.ts';
 import type { Screen } from '../print/screen.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
@@ -54,6 +55,16 @@ export async function setFolderBackups(
     { backups },
     { timeoutMs: CHECK_MS },
   );
+  for (const warning of changed.warnings ?? []) screen.warn(warning);
+  return changed;
+}
+
+export async function forgetMount(
+  { api, screen }: Pick<Context, 'api' | 'screen'>,
+  name: string,
+  path: string,
+): Promise<FolderResource> {
+  const changed = await api.post(`/kith/folders/${encodeURIComponent(name)}/forgotten-mounts`, { path });
   for (const warning of changed.warnings ?? []) screen.warn(warning);
   return changed;
 }
@@ -136,4 +147,7 @@ export function printFolders(screen: Screen, folders: readonly FolderResource[])
     ]);
   });
   screen.table(['Folder', 'Host', 'Path', 'On', 'State', 'Apps', 'Backup'], rows);
+  for (const { name, missing_mounts: missing = [] } of folders)
+    for (const path of missing)
+      screen.warn(`The last backup of ${name} lacks the mount "${visibleText(path)}". See \`kith doctor\``);
 }

@@ -1,3 +1,4 @@
+import { missingMounts } from '../../ledger/folders/forgotten-mounts.ts';
 import { stateOn } from '../../lib/reports/folder-state.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { privilegesOf } from '../../ledger/containers/privileges.ts';
@@ -24,6 +25,8 @@ export type FolderResource = {
   readonly backups?: boolean;
   /** The newest backup of the cluster that has it. */
   readonly last_backup?: { readonly id: string; readonly created_at: string; readonly bytes: number } | null;
+  /** The mounts inside the folder that this backup lacks, relative to the folder. Absent if there are none. */
+  readonly missing_mounts?: readonly string[];
   /** Only when the folder is added or changed. */
   readonly warnings?: readonly string[];
 };
@@ -69,6 +72,7 @@ export function folderResource(view: View, peers: readonly PeerStatus[], name: s
     })
     .sort((a, b) => (a.peer.name < b.peer.name ? -1 : 1));
   const [last] = folderBackups(view, name);
+  const missing = last === undefined ? [] : missingMounts(view, last.snapshot);
   return {
     name,
     hosts,
@@ -78,6 +82,7 @@ export function folderResource(view: View, peers: readonly PeerStatus[], name: s
       last === undefined
         ? null
         : { id: shortBackupId(last.run), created_at: isoTime(last.run.at), bytes: last.snapshot.bytes },
+    ...(missing.length > 0 && { missing_mounts: missing }),
   };
 }
 

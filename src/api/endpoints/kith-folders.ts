@@ -44,6 +44,13 @@ export const folderEndpoints = {
     body: z.object({ backups: z.boolean() }),
     result: json<FolderResource>(),
   }),
+  forgetMount: post('/kith/folders/:folder/forgotten-mounts', {
+    title: 'Let backups and restores go on without a mount inside a host folder',
+    needs: 'admin',
+    body: z.object({ path: z.string().min(1).max(4_096) }),
+    status: 200,
+    result: json<FolderResource>(),
+  }),
   restore: post('/kith/folders/:folder/restore', {
     title: 'Add missing files to a host folder from a backup',
     needs: 'admin',

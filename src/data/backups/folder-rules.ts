@@ -9,9 +9,13 @@ import type { View } from '../../ledger/view.ts';
 import { isWithin } from '../../lib/limits/mount-paths.ts';
 import { stateText } from '../../lib/reports/folder-state-text.ts';
 import { stateOn } from '../../lib/reports/folder-state.ts';
+import { expectedMounts, hasMount, howToRefill, mountsText } from './folder-mounts.ts';
+import { isForgotten, missingMounts } from '../../ledger/folders/forgotten-mounts.ts';
 
 /** A folder with less than this share of its bytes is more likely a bare mount point than a tidied library. */
 const REMAINING_SHARE_MIN = 0.1;
+/** The same for a snapshot that lists no mounts, so that only its size can tell that one is gone. */
+const UNLISTED_SHARE_MIN = 0.9;
 
 /** The host that works on a folder, or a sentence on why none can. */
 export type FolderHost = { readonly peer: PeerId } | { readonly obstacle: string };
@@ -57,13 +61,20 @@ export function hostOfFolder(
   const liked = [folderBackups(view, name)[0]?.snapshot.peer, schedule && hostOfTarget(schedule.target)];
   const peer = [...liked, ...ready].find((each) => each != null && ready.includes(each));
   if (peer != null) return { peer };
+  // Only the host can tell whether it lacks the whole folder, or a mount inside it.
+  const partial = states.find(
+    (each) =>
+      each.state === 'unmounted' &&
+      (schedule === undefined || view.folders.get(name)?.get(each.peer)?.isUnfilled !== true),
+  );
+  if (partial !== undefined) return { peer: partial.peer };
   const reasons = states.map((each) => `${stateText(each.state)} on "${view.members.get(each.peer)?.name}"`);
   return { obstacle: `The folder "${name}" ${reasons.join(', and ') || 'has no host'}` };
 }
 
 export function lacksFolder(view: View, peers: readonly PeerStatus[], schedule: BackupSchedule): boolean {
   return foldersOfSchedule(view, schedule).some(
-    (name) => 'obstacle' in hostOfFolder(view, peers, name, schedule),
+    (name) => !folderStates(view, peers, name).some(({ state }) => state === 'ready'),
   );
 }
 
@@ -80,13 +91,14 @@ export function parentOfFolder(
   return own.find(({ isShrunk }) => isShrunk !== true) ?? own[0] ?? null;
 }
 
-/** What the folder had when it was last believed. Turning its backups off and on starts again from zero. */
+/** What the folder had when it was last believed. Turning its backups off and on, or forgetting a mount, starts again from zero. */
 export function expectedBytes(view: View, name: string): number {
   const choice = view.backedUpFolders?.get(name);
   const last = folderBackups(view, name).find(
     ({ snapshot }) => snapshot.choice === choice && snapshot.isShrunk !== true,
   );
-  return last?.snapshot.bytes ?? 0;
+  const { bytes = 0, mounts = [] } = last?.snapshot ?? {};
+  return mounts.some((mount) => isForgotten(view, name, mount)) ? 0 : bytes;
 }
 
 export function hasShrunk(bytes: number, expected: number): boolean {
@@ -94,19 +106,30 @@ export function hasShrunk(bytes: number, expected: number): boolean {
 }
 
 /**
- * The runs that retention must keep: for each folder, the last that has it whole, and the last that has most of it.
+ * The runs that retention must keep: for each folder, the last that has it whole, the last that has most of it, and
+ * the last that has each mount that is gone.
  * @param runs one schedule's runs, newest first
  */
 export function lastRunsWithFolders(
   view: Pick<View, 'backedUpFolders'>,
   runs: readonly BackupRun[],
 ): readonly BackupRun[] {
-  return [...(view.backedUpFolders?.keys() ?? [])].flatMap((name) => {
-    const last = (isFit: (snapshot: FolderSnapshot) => boolean): BackupRun | undefined =>
-      runs.find(({ file }) =>
-        file?.snapshots?.folders?.some((each) => each.name === name && each.isShrunk !== true && isFit(each)),
-      );
-    return [last(() => true) ?? [], last(({ unread = 0 }) => unread === 0) ?? []].flat();
+  return [...(view.backedUpFolders ?? [])].flatMap(([name, choice]) => {
+    const all = runs.flatMap((run) =>
+      (run.file?.snapshots?.folders ?? []).flatMap((each) => (each.name === name ? { ...each, run } : [])),
+    );
+    const believed = all.filter(({ isShrunk }) => isShrunk !== true);
+    const lost = all.find(({ mounts }) => mounts !== undefined)?.lostMounts ?? [];
+    const [largestUnlisted] = all
+      .filter((each) => each.mounts === undefined && each.choice === choice)
+      .filter(({ bytes }) => (all[0]?.bytes ?? 0) < bytes * UNLISTED_SHARE_MIN)
+      .toSorted((a, b) => b.bytes - a.bytes);
+    return [
+      believed[0],
+      believed.find(({ unread = 0 }) => unread === 0),
+      ...lost.map(({ path }) => all.find((each) => hasMount(each, path))),
+      largestUnlisted,
+    ].flatMap((each) => each?.run ?? []);
   });
 }
 
@@ -130,15 +153,18 @@ export function targetsInFolder(view: View, name: string): readonly string[] {
 export function howToFill(view: View, name: string): string | null {
   const last = folderBackups(view, name).find(({ snapshot }) => snapshot.isShrunk !== true);
   if (last === undefined || view.backedUpFolders?.has(name) !== true) return null;
-  return `run \`kith backups:restore ${shortBackupId(last.run)} --folder ${name}\``;
+  const refills = missingMounts(view, last.snapshot).flatMap((path) => howToRefill(view, name, path) ?? []);
+  return `run ${[`\`kith backups:restore ${shortBackupId(last.run)} --folder ${name}\``, ...refills].join(' and ')}`;
 }
 
 /** After a restore of the cluster. An empty folder may be a bare mount point, so only an admin starts to fill one. */
 export function folderRestoreNotes(view: View): readonly string[] {
   return [...(view.backedUpFolders?.keys() ?? [])].map((name) => {
-    const [{ path } = { path: 'PATH' }] = view.folders.get(name)?.values() ?? [];
+    const [[host, { path }] = [null, { path: 'PATH' }]] = view.folders.get(name) ?? [];
+    const mounts = host === null ? [] : expectedMounts(view, name, host).map((each) => each.path);
+    const disks = mounts.length === 0 ? 'its disk' : `its disk, with ${mountsText(mounts)} inside it`;
     const fill = howToFill(view, name);
-    const add = `The host folder "${name}" was not restored, and its apps wait for it. Mount its disk, then run \`kith folders:add ${name} ${path}\``;
+    const add = `The host folder "${name}" was not restored, and its apps wait for it. Mount ${disks}, then run \`kith folders:add ${name} ${path}\``;
     return fill === null
       ? `${add}. This target has no backup of it`
       : `${add}. If files are missing there, also ${fill}`;

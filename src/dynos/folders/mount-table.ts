@@ -35,6 +35,19 @@ export function mountOf(mounts: readonly Mount[], path: string): Mount | undefin
     .at(-1);
 }
 
+/** Leaves out folders that are mounted onto themselves, as systemd does for ReadWritePaths=. They show the same files. */
+export function withoutSelfBinds(mounts: readonly Mount[]): readonly Mount[] {
+  return mounts.filter(({ device, root, point }) => {
+    if (root === '/' || point === '/') return true;
+    const outer = mountOf(mounts, point.slice(0, point.lastIndexOf('/')));
+    return outer?.device !== device || root !== joined(outer.root, point.slice(outer.point.length));
+  });
+}
+
+export function joined(base: string, rest: string): string {
+  return `${base}/${rest}`.replaceAll(/\/+/g, '/').replace(/(?<=.)\/$/, '');
+}
+
 /** mountinfo and fstab write whitespace as octal escapes. */
 export function unescapePath(text: string): string {
   return text.replace(/\\([0-7]{3})/g, (_, digits: string) =>

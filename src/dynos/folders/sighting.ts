@@ -2,7 +2,7 @@ import type { FolderPlace } from '../../ledger/folders/folder-types.ts';
 import { isWithin } from '../../lib/limits/mount-paths.ts';
 import { mayBeFolder } from './folder-paths.ts';
 import type { FolderState } from '../../lib/reports/folder-state-text.ts';
-import { mountOf, parseMounts, unescapePath, type Mount } from './mount-table.ts';
+import { joined, mountOf, parseMounts, unescapePath, withoutSelfBinds, type Mount } from './mount-table.ts';
 
 /** These keep their inode numbers, and the mount table shows which of their folders is mounted. */
 const LOCAL = new Set(['ext2', 'ext3', 'ext4', 'xfs', 'btrfs', 'f2fs', 'tmpfs']);
@@ -22,7 +22,10 @@ export type Found = {
   readonly isEmpty: boolean;
 };
 
-export type Sighting = Found | { readonly state: Exclude<FolderState, 'ready'> };
+/** A folder that lacks only mounts inside it, which /etc/fstab lists. No dyno may use it, but backups use the rest. */
+export type Rest = { readonly found: Found; readonly unmounted: readonly string[] };
+
+export type Sighting = Found | { readonly state: Exclude<FolderState, 'ready'>; readonly rest?: Rest };
 
 type Question = {
   readonly path: string;
@@ -41,10 +44,14 @@ export function judgeSighting(lines: readonly string[], { path, dataDir, expecte
   if (mount === undefined) return { state: 'silent' };
   // What systemd mounts for ProtectHome=yes and InaccessiblePaths=.
   if (mount.root.includes('/systemd/inaccessible/')) return { state: 'hidden' };
-  const needed = neededPoints(all('fstab'), realPath).map((wanted) =>
+  const points = neededPoints(all('fstab'), realPath);
+  const needed = points.map((wanted) =>
     mounts.findLast(({ point, fileSystem }) => point === wanted && fileSystem !== 'autofs'),
   );
-  if (mount.fileSystem === 'autofs' || needed.includes(undefined) || !isOn(mount, expected))
+  const absent = points.filter((_, at) => needed[at] === undefined);
+  const disk = mountOf(withoutSelfBinds(mounts), realPath) ?? mount;
+  const isOnDisk = isOn(disk, expected) || isOn(mount, expected);
+  if (mount.fileSystem === 'autofs' || absent.some((point) => isWithin(point, realPath)) || !isOnDisk)
     return { state: 'unmounted' };
   if (inode === undefined) return { state: failureOf(all('error').join()) };
   if (expected !== undefined && realPath !== expected.realPath) return { state: 'redirected' };
@@ -53,15 +60,17 @@ export function judgeSighting(lines: readonly string[], { path, dataDir, expecte
   const { device, point, fileSystem, source } = mount;
   const root = joined(mount.root, realPath.slice(point.length));
   const inner = needed.flatMap((each) => (each && each.point.length > realPath.length ? each.device : []));
-  return {
+  const found: Found = {
     state: 'ready',
-    place: { path, realPath, mountPoint: point, fileSystem },
+    place: { path, realPath, mountPoint: disk.point, fileSystem },
     device,
     root: LOCAL.has(fileSystem) ? root : null,
     mark: [realPath, device, ...(LOCAL.has(fileSystem) ? [inode] : []), ...inner].join(' '),
     share: SHARED.has(fileSystem) ? joined(source, root) : null,
     isEmpty: lines.includes('empty'),
   };
+  const unmounted = absent.map((each) => each.slice(realPath.length + 1));
+  return absent.length === 0 ? found : { state: 'unmounted', rest: { found, unmounted } };
 }
 
 /** Whether a container's mount table shows something else than the folder at `path`. */
@@ -94,8 +103,4 @@ function isOn({ point, fileSystem }: Mount, expected: FolderPlace | undefined): 
 function failureOf(error: string): 'missing' | 'file' | 'unreadable' {
   if (error.includes('No such file')) return 'missing';
   return error.includes('Not a directory') ? 'file' : 'unreadable';
-}
-
-function joined(base: string, rest: string): string {
-  return `${base}/${rest}`.replaceAll(/\/+/g, '/').replace(/(?<=.)\/$/, '');
 }

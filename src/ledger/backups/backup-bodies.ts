@@ -15,6 +15,7 @@ import {
 } from '../body-fields.ts';
 import { type BackupBody, MEDIA } from './backup-types.ts';
 import { PROOF_DATABASES_MAX, PROOF_ENGINES, PROOF_OUTCOMES, PROOF_TEXT_MAX } from './proof-types.ts';
+import { innerMounts } from '../folders/folder-area.ts';
 import { FOLDER_NAME_PATTERN } from '../folders/folder-types.ts';
 
 export const BACKUP_ERROR_LENGTH_MAX = 1_000;
@@ -61,6 +62,8 @@ export const folderSnapshotShape = snapshotShape.extend({
   medium: z.enum(MEDIA).optional(),
   unread: count.optional(),
   isShrunk: z.boolean().optional(),
+  mounts: innerMounts.optional(),
+  lostMounts: innerMounts.optional(),
 });
 export const snapshotsShape = z.object({
   repository: backupFileName,

@@ -1,3 +1,4 @@
+import type { InnerMount } from '../folders/folder-types.ts';
 import type { AppId, BlobId, OpId, PeerId, VolumeId } from '../../ids.ts';
 import type { Sealed } from '../values.ts';
 import type { Proof, ProofStanding, ProofSubject } from './proof-types.ts';
@@ -111,10 +112,14 @@ export type FolderSnapshot = Snapshot & {
   readonly choice: string;
   /** What the target is on, compared with the folder. Set if the target is a directory on the folder's host. */
   readonly medium?: Medium | undefined;
-  /** The number of files and folders that it lacks because they could not be read. */
+  /** The number of files and folders that it lacks because they could not be read. Each lost mount counts as one. */
   readonly unread?: number | undefined;
   /** It has so little of the previous one that a disk may have been missing. */
   readonly isShrunk?: boolean | undefined;
+  /** The mounts inside the folder whose files it has. Absent before format 24, which did not look for any. */
+  readonly mounts?: readonly InnerMount[] | undefined;
+  /** The mounts that an earlier snapshot had, or that /etc/fstab lists, and that it lacks. */
+  readonly lostMounts?: readonly InnerMount[] | undefined;
 };
 
 /** `list` has the newest first. */

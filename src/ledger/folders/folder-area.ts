@@ -2,7 +2,7 @@ import { dequal } from 'dequal';
 import { z } from 'zod';
 import { PlatformError } from '../../errors.ts';
 import { anywhere, type Area } from '../area.ts';
-import { matching, peer, text } from '../body-fields.ts';
+import { count, matching, peer, text } from '../body-fields.ts';
 import type { CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
@@ -14,12 +14,15 @@ import { FOLDER_NAME_PATTERN, type FolderBody, type FolderCommand } from './fold
 const PER_HOST_MAX = 200;
 const path = text(4_096);
 
+export const innerMounts = z.array(z.object({ path, bornAt: count })).readonly();
+
 export const folderPlace = z.object({
   path,
   realPath: path,
   mountPoint: path,
   fileSystem: text(256),
   isUnfilled: z.literal(true).exactOptional(),
+  forgottenMounts: innerMounts.exactOptional(),
 });
 
 export const folderArea: Area<FolderBody, FolderCommand> = {

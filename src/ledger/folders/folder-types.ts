@@ -2,6 +2,17 @@ import type { OpId, PeerId } from '../../ids.ts';
 
 export const FOLDER_NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,62}$/;
 
+/** How many mounts inside one folder are remembered. They must fit into an op. */
+export const MOUNTS_MAX = 200;
+
+/** A mount inside a folder. See src/data/backups/folder-mounts.ts. */
+export type InnerMount = {
+  /** Relative to the folder. */
+  readonly path: string;
+  /** When its top folder was created, which tells it from another disk. Zero if the file system does not keep that. */
+  readonly bornAt: number;
+};
+
 /** Where one host has a folder. */
 export type FolderPlace = {
   /** As the admin wrote it. */
@@ -13,6 +24,8 @@ export type FolderPlace = {
   readonly fileSystem: string;
   /** It was added empty although backups have its files. No dyno or backup uses it until they are restored. */
   readonly isUnfilled?: true;
+  /** Backups and restores go on without these. They count for all hosts of the folder. */
+  readonly forgottenMounts?: readonly InnerMount[];
 };
 
 /** A null place removes the folder from the host. */

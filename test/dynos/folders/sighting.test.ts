@@ -43,6 +43,18 @@ test("tells a folder that the service's sandbox hides from a missing one", () =>
   expect(see([hiding]).state).toBe('hidden');
 });
 
+test('backups may use the rest of a folder only if the missing mount lies inside it', () => {
+  const inner = String.raw`fstab LABEL=a /mnt/my\040nas/films/4k ext4 nofail`;
+  expect(see([NFS, inner])).toMatchObject({ state: 'unmounted', rest: { unmounted: ['4k'] } });
+  expect(see([inner], mounted.place)).toEqual({ state: 'unmounted' });
+});
+
+test("the sandbox's mount of /mnt onto itself is not a disk", () => {
+  expect(see(['mount 40 20 8:2 /mnt /mnt rw - ext4 /dev/sda2 rw'])).toMatchObject({
+    place: { mountPoint: '/' },
+  });
+});
+
 test('recognizes a container that got the bare mount point, or the target of a link', () => {
   const table = (root: string) => parseMounts(`90 80 8:2 ${root} /media rw - ext4 /dev/sda2 rw`);
   const point = table(String.raw`/mnt/my\040nas/films`);

@@ -54,6 +54,7 @@ const FUSE = 0x65735546;
 /** In the agent, use these only for its data directory. */
 export const DIRECT_CALLS = {
   ...HOST_FOLDER_CALLS,
+  bornAt: async (path: string): Promise<number> => Math.max(0, Math.floor((await stat(path)).birthtimeMs)),
   makeFolderDurably,
   makeFolderAs,
   passRightsOn,

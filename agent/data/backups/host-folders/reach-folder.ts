@@ -1,5 +1,5 @@
 import { getSystemErrorMap } from 'node:util';
-import type { Found } from '../../../../src/dynos/folders/sighting.ts';
+import type { Found, Rest } from '../../../../src/dynos/folders/sighting.ts';
 import { explain, PlatformError } from '../../../../src/errors.ts';
 import { revealHint, sandboxHint, stateText } from '../../../../src/lib/reports/folder-state-text.ts';
 import { deviceOf } from '../../../lib/files/device-of.ts';
@@ -14,6 +14,8 @@ const LOOK_EVERY_MS = 15_000;
 export type ReachedFolder = {
   readonly name: string;
   readonly found: Found;
+  /** The mounts inside it that /etc/fstab lists and the host lacks. */
+  readonly unmounted: readonly string[];
   readonly root: string;
   readonly calls: FileCalls;
   readonly isEmpty: boolean;
@@ -21,7 +23,7 @@ export type ReachedFolder = {
 
 /** Docker may see a folder that the service's sandbox hides from the agent, such as one in /home. */
 export async function reachFolder(parts: BackupParts, name: string): Promise<ReachedFolder> {
-  const found = await mustBeReady(parts, name);
+  const { found, unmounted } = await mustBeReady(parts, name);
   const root = found.place.realPath;
   const hidden = new PlatformError(
     'conflict',
@@ -33,11 +35,11 @@ export async function reachFolder(parts: BackupParts, name: string): Promise<Rea
   const hasEntries = await calls.hasEntries(root).catch((error: unknown) => {
     throw hasCode(error, ['ENOENT']) ? hidden : folderFailure(parts, name, root, error);
   });
-  return { name, found, root, calls, isEmpty: !hasEntries };
+  return { name, found, unmounted, root, calls, isEmpty: !hasEntries };
 }
 
 export async function mustBeMounted(parts: BackupParts, { name, found }: ReachedFolder): Promise<void> {
-  if ((await mustBeReady(parts, name)).mark === found.mark) return;
+  if ((await mustBeReady(parts, name)).found.mark === found.mark) return;
   throw new PlatformError(
     'unavailable',
     `The folder "${name}" was replaced or mounted again on "${parts.name}"`,
@@ -88,10 +90,11 @@ export function folderFailure(
   );
 }
 
-async function mustBeReady({ hostFolders, name: host }: BackupParts, name: string): Promise<Found> {
+async function mustBeReady({ hostFolders, name: host }: BackupParts, name: string): Promise<Rest> {
   const seen = await hostFolders.sight(name);
-  if (seen.state === 'ready') return seen;
+  if (seen.state === 'ready') return { found: seen, unmounted: [] };
+  if (seen.rest !== undefined) return seen.rest;
   throw new PlatformError('unavailable', `The folder "${name}" ${stateText(seen.state)} on "${host}"`, {
-    hint: 'See `kith folders`',
+    hint: `Mount its disk, or give it another place with \`kith folders:add ${name} PATH\``,
   });
 }

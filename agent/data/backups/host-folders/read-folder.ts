@@ -1,18 +1,22 @@
 /*
- * restic reads a host folder in place. Three guards keep a missing disk from becoming an empty backup:
+ * restic reads a host folder in place. Four guards keep a missing disk from becoming an empty backup:
  *
  * 1. The folder must be on its known mount before, during and after the reading (reach-folder.ts).
  * 2. A folder without any bytes gets no snapshot, because Kith cannot recognize every mount point.
  * 3. A snapshot with far fewer bytes than the last one is kept, but marked, because apps write into bare mount points.
+ * 4. A snapshot that lacks a mount inside the folder names it (src/data/backups/folder-mounts.ts).
  *
  * Each is a fault of the backup, and retention spares the folder's last good snapshot (src/data/backups/folder-rules.ts).
  */
 import { basename, join } from 'node:path';
 import { DRAFT_PREFIX } from '../../../../src/data/backups/folder-batches.ts';
+import { expectedMounts, howToForget, howToRefill, judgeMounts, mountsText } from '../../../../src/data/backups/folder-mounts.ts';
+import { isForgotten } from '../../../../src/ledger/folders/forgotten-mounts.ts';
 import { hasShrunk, targetsInFolder } from '../../../../src/data/backups/folder-rules.ts';
 import { parseMounts } from '../../../../src/dynos/folders/mount-table.ts';
 import type { FolderSnapshot } from '../../../../src/ledger/backups/backup-types.ts';
 import { fileOfSnapshot } from '../../../../src/ledger/backups/snapshots.ts';
+import type { InnerMount } from '../../../../src/ledger/folders/folder-types.ts';
 import { isWithin } from '../../../../src/lib/limits/mount-paths.ts';
 import { largeSize } from '../../../../src/lib/text/large-size.ts';
 import { visibleText } from '../../../../src/lib/text/visible-text.ts';
@@ -28,6 +32,7 @@ import { removeUnrecorded } from '../restic/upkeep.ts';
 import type { BackupJob } from '../running-backups.ts';
 import type { FolderReading, ReadOrder } from './folder-service.ts';
 import { type ReachedFolder, reachFolder, whileMounted } from './reach-folder.ts';
+import { seeMounts } from './see-mounts.ts';
 
 /**
  * These number their files anew at each mount, and restic would then read all of them. Its flag against that also ignores
@@ -74,7 +79,16 @@ async function read(
   const folder = await reachFolder(parts, name);
   const loss = (found: string): string =>
     `The folder "${name}" ${found} on "${parts.name}". Check its disk. If you deleted the files, run \`kith folders:add ${name} --no-backup\`, and then \`kith folders:add ${name} --backup\``;
-  const nothing = { snapshot: null, faults: expectedBytes > 0 ? [loss('is empty now')] : [] };
+  const view = parts.localPeer.view();
+  const remembered = expectedMounts(view, name, parts.localPeer.self);
+  const listed = folder.unmounted.filter((path) => !remembered.some((each) => each.path === path));
+  const expected = [...remembered, ...listed.map((path) => ({ path, bornAt: 0 }))];
+  const before = judgeMounts(expected, await seeMounts(folder, expected));
+  const emptied = expectedBytes > 0 ? [loss('is empty now')] : [];
+  const nothing = {
+    snapshot: null,
+    faults: before.lost.length > 0 ? mountFaults(parts, folder, before.lost) : emptied,
+  };
   if (folder.isEmpty) return nothing;
   const target = await localTarget(parts, repository);
   const missed = { paths: [] as string[], more: 0 };
@@ -88,17 +102,22 @@ async function read(
   const source = { live: folder.root, flags: flagsFor(parts, folder, target), isConfined, onUnread };
   const last = parent && { peer: parent.peer, file: fileOfSnapshot(repository, parent) };
   const at = Date.now();
-  const { file, unread } = await whileMounted(parts, folder, async (lost) => ({
+  const { file, unread, seen } = await whileMounted(parts, folder, async (gone) => ({
     file: await makeSnapshot(
       parts,
       repository,
       source,
-      { ...job, signal: AbortSignal.any([job.signal, lost]) },
+      { ...job, signal: AbortSignal.any([job.signal, gone]) },
       last,
     ),
     // A missed file that is still there was unreadable, or its disk was away for a moment.
     unread: await folder.calls.stillThere(folder.root, missed.paths),
+    seen: await seeMounts(folder, before.mounts),
   }));
+  // The snapshot has a mount only if that was there at both ends of the reading.
+  const left = judgeMounts(before.mounts, seen).lost;
+  const mounts = before.mounts.filter(({ path }) => !left.some((each) => each.path === path));
+  const lost = [...before.lost, ...left.filter((mount) => !isForgotten(view, name, mount))];
   const { sha256: id, bytes, restic } = file;
   const count = unread.length + missed.more;
   const example = visibleText((unread[0] || '.').slice(0, SHOWN_LENGTH_MAX));
@@ -117,13 +136,30 @@ async function read(
     name,
     choice,
     ...(medium !== null && { medium }),
-    ...(count > 0 && { unread: count }),
+    mounts,
+    ...(lost.length > 0 && { lostMounts: lost }),
+    ...(count + lost.length > 0 && { unread: count + lost.length }),
     ...(isShrunk && { isShrunk }),
   };
   const shrinking = isShrunk
     ? [loss(`has shrunk from ${largeSize(expectedBytes)} to ${largeSize(bytes)}`)]
     : [];
-  return { snapshot, faults: count > 0 ? [gap] : shrinking };
+  const gaps = [...mountFaults(parts, folder, lost), ...(count > 0 ? [gap] : [])];
+  return { snapshot, faults: gaps.length > 0 ? gaps : shrinking };
+}
+
+function mountFaults(
+  { localPeer, name: host }: BackupParts,
+  { name, unmounted }: ReachedFolder,
+  lost: readonly InnerMount[],
+): string[] {
+  const paths = lost.map(({ path }) => path);
+  const [first] = paths;
+  if (first === undefined) return [];
+  const refill = howToRefill(localPeer.view(), name, first);
+  return [
+    `The folder "${name}" lacks the files of ${mountsText(paths)} on "${host}". Mount the disk again${refill === null ? '' : `, or fill a new one with ${refill}`}. If you removed it on purpose, ${howToForget(name, first, unmounted.includes(first))}`,
+  ];
 }
 
 /** The target's path without links, if it is a directory on this host. */
