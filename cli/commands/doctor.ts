@@ -11,6 +11,7 @@ import type { MissingStep } from '../../src/api/hosts/missing-steps.ts';
 import {
   describeAnswer,
   describeSubject,
+  distinctData,
   isLeftOut,
   QUESTIONS,
 } from '../../src/api/inventory/describe-data.ts';
@@ -52,7 +53,7 @@ export default defineCommand({
     unredacted: { kind: 'boolean', summary: 'with --try: keep names, addresses and paths in errors' },
   },
   details:
-    'Lists what visitors suffer from now, then other problems, then advice. Also shows, for each host, which apps would stop if it died now, and the newest copy of its data elsewhere. For each volume and database, it says whether that would survive a dead host, a deletion and a fire. In a cluster that spans places, it shows what would stop without each uplink. Exits with status 1 if it finds an error. Warnings do not change the status.\n\nWith --try, an admin tests the host that answers instead, with two scratch apps that Kith removes afterwards. That report is safe to paste into a bug report, and the status is 1 if a step fails. See `kith help docs/trouble/self-test.md`.',
+    'Lists what visitors suffer from now, then other problems, then advice. Also shows, for each host, which apps would stop if it died now, and the newest copy of its data elsewhere. For each volume, database and host folder, it says whether that would survive a dead host, a deletion and a fire. In a cluster that spans places, it shows what would stop without each uplink. Exits with status 1 if it finds an error. Warnings do not change the status.\n\nWith --try, an admin tests the host that answers instead, with two scratch apps that Kith removes afterwards. That report is safe to paste into a bug report, and the status is 1 if a step fails. See `kith help docs/trouble/self-test.md`.',
   examples: ['kith doctor', 'kith doctor --try', 'kith doctor --try --skip image --skip download'],
   async run(context) {
     if (context.flags.try) {
@@ -87,7 +88,7 @@ export default defineCommand({
     );
     printLosses(screen, found.losses ?? []);
     printUplinks(screen, found.uplinks ?? []);
-    printData(screen, found.data ?? []);
+    printData(screen, distinctData(found.data ?? []));
     printSpread(screen, found.spread ?? []);
     printMissing(screen, found.missing ?? []);
     printStepsInShort(context, found.upgrade_steps);
@@ -136,7 +137,7 @@ function printUplinks(screen: Screen, uplinks: readonly UplinkLoss[]): void {
 }
 
 function printData(screen: Screen, all: readonly DataResource[]): void {
-  for (const data of all.filter((each) => !isLeftOut(each))) {
+  for (const data of all) {
     const lines = QUESTIONS.map(({ key, title }) => {
       const { tone, word } = describeAnswer(data[key]);
       return { tone, subject: title, text: `${word} (${data[key].text})` };

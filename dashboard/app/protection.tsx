@@ -15,12 +15,11 @@ export function Protection({ apps, overview }: GroupProps): VNode {
   );
   if (error !== null || data === null) return <p class="muted">{error?.message ?? 'Loading…'}</p>;
   const folders = data.filter(isLeftOut);
-  const managed = data.filter((each) => !isLeftOut(each));
   const isServer = apps.some((app) => app.database_server);
   return (
     <>
-      {managed.length > 0 ? (
-        <Answers data={managed} />
+      {data.length > 0 ? (
+        <Answers data={data} />
       ) : (
         <p>{isServer ? 'See the apps that use this server' : 'No volumes or databases'}</p>
       )}
@@ -34,7 +33,7 @@ export function Protection({ apps, overview }: GroupProps): VNode {
   );
 }
 
-/** Each answer is that of the least protected volume or database, and links to its app. */
+/** Each answer is that of the least protected data, and links to its app. */
 function Answers({ data }: { readonly data: readonly DataResource[] }): VNode {
   return (
     <>

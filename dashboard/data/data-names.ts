@@ -6,6 +6,7 @@ import { plainAddon, plainWords } from '../lib/plain-words.ts';
 
 /** `shop's database` or `shop's volume "uploads"`. */
 export function dataName({ type, name, app }: Pick<DataResource, 'type' | 'name' | 'app'>): string {
+  if (app.name === '') return `The ${DATA_NOUNS[type]} "${name}"`;
   const plain = type === 'postgresql' || type === 'redis' ? plainAddon(name, app.name) : name;
   return plain === name ? `${app.name}'s ${DATA_NOUNS[type]} ${type === 'dyno' ? name : `"${name}"`}` : plain;
 }

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { describeAnswer, isLeftOut, QUESTIONS, rankOf } from '../../src/api/inventory/describe-data.ts';
+import { describeAnswer, QUESTIONS, rankOf } from '../../src/api/inventory/describe-data.ts';
 import type {
   DataResource,
   DataSizeResource,
@@ -60,7 +60,7 @@ export function Inventory({ hosts }: { readonly hosts: number }): VNode {
 }
 
 function weaknessOf(data: DataResource): number {
-  return isLeftOut(data) ? -1 : QUESTIONS.reduce((sum, { key }) => sum + rankOf(data[key]), 0);
+  return QUESTIONS.reduce((sum, { key }) => sum + rankOf(data[key]), 0);
 }
 
 function Subject({ data, size }: Props & { readonly size: DataSizeResource | undefined }): VNode {
@@ -70,7 +70,7 @@ function Subject({ data, size }: Props & { readonly size: DataSizeResource | und
   ];
   return (
     <>
-      <a href={appLink(data.app.name, 'data')}>{dataName(data)}</a>{' '}
+      {data.app.name === '' ? dataName(data) : <a href={appLink(data.app.name, 'data')}>{dataName(data)}</a>}{' '}
       <small>{facts.filter(Boolean).join(', ')}</small>
     </>
   );

@@ -1,4 +1,4 @@
-import { isLeftOut, rankOf } from '../../src/api/inventory/describe-data.ts';
+import { distinctData, rankOf } from '../../src/api/inventory/describe-data.ts';
 import type { DataResource, SurvivalAnswer } from '../../src/api/inventory/inventory-types.ts';
 
 export type Question = 'dead_host' | 'deletion' | 'fire';
@@ -14,9 +14,9 @@ export type Summary = {
 /** It differs for each backup, and the list shows it. */
 const AGE = /, \d[\w .]* old(?=,|$)/;
 
-/** What one accident would do to all data. Null if there is none. Host folders count only with backups, as in `kith doctor`. */
+/** What one accident would do to all data. Null if there is none. */
 export function sumUp(all: readonly DataResource[], question: Question): Summary | null {
-  const judged = all.filter((data) => !isLeftOut(data));
+  const judged = distinctData(all);
   const answerOf = ({ [question]: answer }: DataResource): SurvivalAnswer => ({
     ...answer,
     text: answer.text.replace(AGE, ''),

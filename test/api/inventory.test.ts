@@ -6,7 +6,7 @@ import { TargetLookups } from '../../agent/api/inventory/target-lookups.ts';
 import { missingSteps } from '../../src/api/hosts/missing-steps.ts';
 import type { Survey } from '../../src/api/inventory/answers.ts';
 import { holdingsOf } from '../../src/api/inventory/holdings.ts';
-import { inventoryOf } from '../../src/api/inventory/inventory.ts';
+import { inventoryOf, wholeInventory } from '../../src/api/inventory/inventory.ts';
 import { planSpread, volumesToMeasure } from '../../src/data/protection/plan-spread.ts';
 import { hostLosses, sceneOf } from '../../src/api/survival/host-losses.ts';
 import { liveCopyOf } from '../../src/api/survival/live-copy.ts';
@@ -287,6 +287,27 @@ test('a verified restore outlasts its schedule, unless a later test failed', () 
 test('lists a host folder as unprotected', () => {
   const containers = new Map([['web', { privileges: [{ kind: 'folder', name: 'films' }] }]]);
   expect(verdicts(surveyOf([{ ...ON_PI, app: { containers } }]))).toEqual(['partly yes no', 'no no no']);
+});
+
+test('lists a host folder that no app mounts, and a lost mount as a flaw of its backup', () => {
+  const answers = (snapshot: object) => {
+    const file = {
+      name: 'file',
+      snapshots: { list: [], folders: [{ name: 'films', peer: 'ash', ...snapshot }] },
+    };
+    const survey = surveyOf([{ ...inBucket('cloud.test'), schedule: OF_CLUSTER, run: { file } }]);
+    const folders = new Map([['films', new Map([['ash', { path: '/mnt/films' }]])]]);
+    const view = { ...survey.view, folders, backedUpFolders: new Map([['films', 'on']]) } as never;
+    const found = wholeInventory({ ...survey, view }).find(({ type }) => type === 'folder');
+    return [found?.app.name, found?.dead_host.verdict, found?.deletion.verdict, found?.fire.verdict];
+  };
+  expect(answers({})).toEqual(['', 'partly', 'yes', 'yes']);
+  expect(answers({ unread: 1, lostMounts: [{ path: '4k', bornAt: 1 }] })).toEqual([
+    '',
+    'partly',
+    'partly',
+    'partly',
+  ]);
 });
 
 test("an app's viewer sees neither other apps nor the paths of targets", () => {

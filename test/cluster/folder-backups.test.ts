@@ -201,7 +201,9 @@ describe('a mount inside the folder', { tags: ['root'] }, () => {
     execFileSync('umount', [point]);
     for (const _ of [1, 2, 3]) expect((await backUp()).error).toContain('the mount "my disk"');
     expect((await folder()).missing_mounts).toEqual(['my disk']);
-    expect((await ash.tryKith(['doctor'])).stdout).toContain("--forget-mount 'my disk'");
+    const { stdout } = await ash.tryKith(['doctor']);
+    expect(stdout).toContain("--forget-mount 'my disk'");
+    expect(stdout).toMatch(/Would the host folder photos survive\?[^=]*A deletion: Partly/);
     expect(await ash.kith(['backups', '--find', 'wedding'])).toContain(whole);
   });
 

@@ -28,6 +28,11 @@ test('says that all data survives only if every answer is yes', () => {
   expect(sumUp([], 'deletion')).toBeNull();
 });
 
+test('a host folder counts once, also without backups', () => {
+  const folder = { ...volume('films', 'no', 'its backups are off'), type: 'folder', backups: false } as const;
+  expect(sumUp([...SAFE, folder, { ...folder }], 'deletion')?.headline).toBe('1 of 3 would be lost');
+});
+
 test('data and its backups have the same name', () => {
   expect(subjectName('volume a of shop')).toBe(dataName(volume('a', 'no', '')));
   const trashed = (kind: string, name: string) =>

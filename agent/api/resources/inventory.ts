@@ -7,7 +7,7 @@ import type {
   DataSizeResource,
   PlannedSwitch,
 } from '../../../src/api/inventory/inventory-types.ts';
-import { inventoryOf } from '../../../src/api/inventory/inventory.ts';
+import { inventoryOf, NO_APP, wholeInventory } from '../../../src/api/inventory/inventory.ts';
 import { planSpread, volumesToMeasure } from '../../../src/data/protection/plan-spread.ts';
 import type { Scene } from '../../../src/api/survival/app-losses.ts';
 import { sceneOf } from '../../../src/api/survival/host-losses.ts';
@@ -18,7 +18,9 @@ import { route } from '../router.ts';
 import { serversOf } from './followers.ts';
 
 export const inventoryRoutes = [
-  route(inventoryEndpoints.list, (request) => list(request, request.visibleApps())),
+  route(inventoryEndpoints.list, (request) =>
+    list(request, seesAllApps(request.caller) ? null : request.visibleApps()),
+  ),
   route(inventoryEndpoints.ofApp, (request) => list(request, [request.app()])),
   route(inventoryEndpoints.sizes, async (request) =>
     ok([...(await request.api.dataSizes.of(holdingsOf(scene(request)))), ...folderSizes(request)]),
@@ -31,9 +33,14 @@ export async function spreadOf(request: ApiRequest): Promise<readonly PlannedSwi
   return planSpread(seen, await request.api.dataSizes.of(volumesToMeasure(seen)));
 }
 
-async function list(request: ApiRequest, apps: readonly App[]): Promise<Reply<readonly DataResource[]>> {
+/** @param apps null for the whole cluster */
+async function list(
+  request: ApiRequest,
+  apps: readonly App[] | null,
+): Promise<Reply<readonly DataResource[]>> {
   const networks = await request.api.targetLookups.networks(request.view());
-  return ok(inventoryOf({ ...scene(request), networks, showsTargets: seesAllApps(request.caller) }, apps));
+  const survey = { ...scene(request), networks, showsTargets: seesAllApps(request.caller) };
+  return ok(apps === null ? wholeInventory(survey) : inventoryOf(survey, apps));
 }
 
 function scene(request: ApiRequest): Scene {
@@ -47,6 +54,8 @@ function folderSizes(request: ApiRequest): readonly DataSizeResource[] {
     const { apps, last_backup: last } = folderResource(view, [], name);
     return last == null
       ? []
-      : apps.map(({ id }) => ({ id: `${id}/${name}`, bytes: last.bytes, of: 'backup' }) as const);
+      : (apps.length > 0 ? apps : [NO_APP]).map(
+          ({ id }) => ({ id: `${id}/${name}`, bytes: last.bytes, of: 'backup' }) as const,
+        );
   });
 }

@@ -12,7 +12,7 @@ import { COPY_NOUNS } from '../survival/describe-loss.ts';
 import { failoverWaitMs } from '../survival/live-copy.ts';
 import { flawOf, FLAWS, isBroken } from './copy-flaws.ts';
 import { rankOf } from './describe-data.ts';
-import type { HeldCopy, Holding } from './holdings.ts';
+import type { Held, HeldCopy } from './holdings.ts';
 import type { SurvivalAnswer } from './inventory-types.ts';
 import { hostnamesOf, type Networks } from './target-networks.ts';
 import { isApartFromHost, mediumOfCopy } from '../../ledger/backups/media.ts';
@@ -44,7 +44,7 @@ const BY_MEDIUM: Readonly<Record<Medium, Judgement>> = {
   memory: ['no', 'but that folder is only in memory'],
 };
 
-export function afterDeadHost(survey: Survey, holding: Holding): SurvivalAnswer {
+export function afterDeadHost(survey: Survey, holding: Held): SurvivalAnswer {
   const { store } = holding;
   if (store === null) return FOREIGN;
   const writer = writerOf(store.volume);
@@ -73,7 +73,7 @@ export function afterDeadHost(survey: Survey, holding: Holding): SurvivalAnswer 
 }
 
 /** Kith does not compare the files on a folder's hosts, but an admin has vouched for them. */
-export function folderAfterDeadHost(survey: Survey, holding: Holding): SurvivalAnswer {
+export function folderAfterDeadHost(survey: Survey, holding: Held): SurvivalAnswer {
   const { hosts } = folderResource(survey.view, survey.peers, holding.name);
   const ready = hosts.filter(({ state }) => state === 'ready').map(({ peer }) => peer.name);
   if (ready.length > 1) return { verdict: 'yes', text: `you have added it on ${ready.join(' and ')}` };
@@ -86,7 +86,7 @@ export function folderAfterDeadHost(survey: Survey, holding: Holding): SurvivalA
   });
 }
 
-export function afterDeletion(survey: Survey, holding: Holding): SurvivalAnswer {
+export function afterDeletion(survey: Survey, holding: Held): SurvivalAnswer {
   return best(survey, holding, 'no backup', ({ kind, subject }) => {
     if (kind === 'live' || kind === 'follower') return null;
     const isOfServer = holding.sharesStore && kind !== 'history' && subject.type !== 'database';
@@ -98,7 +98,7 @@ export function afterDeletion(survey: Survey, holding: Holding): SurvivalAnswer 
  * Kith cannot see where a machine stands, so this goes by the target's kind and address. It is wrong about a public name
  * that leads back to the house, an S3 server behind a VPN, and a mounted cloud drive. A slow link can be inside one house.
  */
-export function afterFire(survey: Survey, holding: Holding): SurvivalAnswer {
+export function afterFire(survey: Survey, holding: Held): SurvivalAnswer {
   const { view, peers, networks } = survey;
   const writer = holding.store && writerOf(holding.store.volume);
   const places = placesOf(peers);
@@ -131,7 +131,7 @@ export function targetText({ view, showsTargets }: Survey, target: BackupTarget)
 
 function best(
   survey: Survey,
-  holding: Holding,
+  holding: Held,
   lack: string,
   judge: (copy: HeldCopy) => Judgement,
 ): SurvivalAnswer {

@@ -4,7 +4,7 @@ import type { StoredBackup } from '../../ledger/backups/stored-backups.ts';
 import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
 import { nextTick, parseSchedule } from '../../dynos/schedule/schedule.ts';
 import type { Scene } from '../survival/app-losses.ts';
-import type { HeldCopy, Holding } from './holdings.ts';
+import type { Held, HeldCopy } from './holdings.ts';
 import { testRestoreOf } from './test-restores.ts';
 
 /** Time for a long backup and its retries. */
@@ -18,7 +18,7 @@ export const FLAWS = {
   unreachable: 'that host is not reachable',
   overdue: 'the next one is overdue',
   behind: 'it has fallen behind',
-  incomplete: 'some files could not be read',
+  incomplete: 'it lacks some files',
 } as const;
 
 export type Flaw = keyof typeof FLAWS;
@@ -29,7 +29,7 @@ export function isBroken(flaw: Flaw | null): boolean {
 }
 
 /** The main reason not to rely on a complete copy. */
-export function flawOf(scene: Scene, holding: Holding, copy: HeldCopy): Flaw | null {
+export function flawOf(scene: Scene, holding: Held, copy: HeldCopy): Flaw | null {
   if (copy.kind === 'manual') return 'unrenewed';
   if (testRestoreOf(scene.view, holding, copy, 'failed') !== null) return 'unrestorable';
   const flaw = copy.kind === 'scheduled' ? backupFlaw(scene, holding, copy.stored) : null;
@@ -45,7 +45,7 @@ export function flawOf(scene: Scene, holding: Holding, copy: HeldCopy): Flaw | n
   return status?.isCurrent === true && !status.hasLostRounds ? null : 'behind';
 }
 
-function backupFlaw({ view, now }: Scene, { store }: Holding, { schedule, run }: StoredBackup): Flaw | null {
+function backupFlaw({ view, now }: Scene, { store }: Held, { schedule, run }: StoredBackup): Flaw | null {
   if (failedCheck(view, schedule) !== null) return 'damaged';
   const isActive = activeBackupSchedules(view).some(({ id }) => id === schedule.id);
   const isLeftOut = schedule.without?.some(

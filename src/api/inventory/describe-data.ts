@@ -38,10 +38,19 @@ export const DATA_NOUNS: Readonly<Record<DataResource['type'], string>> = {
 
 /** `volume data of blog` */
 export function describeSubject({ type, name, app }: Pick<DataResource, 'type' | 'name' | 'app'>): string {
-  return `${DATA_NOUNS[type]} ${name} of ${app.name}`;
+  return `${DATA_NOUNS[type]} ${name}${app.name === '' ? '' : ` of ${app.name}`}`;
 }
 
-/** A host folder that an admin has not put into the backups. It gets one line instead of three answers. */
+/** A host folder that several apps mount has an entry for each, but counts once. */
+export function distinctData(all: readonly DataResource[]): readonly DataResource[] {
+  return all.filter(
+    (data) =>
+      data.type !== 'folder' ||
+      data === all.find(({ type, name }) => type === 'folder' && name === data.name),
+  );
+}
+
+/** A host folder that an admin has not put into the backups. */
 export function isLeftOut({ type, backups }: DataResource): boolean {
   return type === 'folder' && backups !== true;
 }

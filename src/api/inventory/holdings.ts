@@ -7,6 +7,7 @@ import { copiesOf, isSaved, scheduledCopy } from '../../ledger/backups/copies.ts
 import type { RecordedCopy } from '../../ledger/backups/copy-types.ts';
 import { findBackupSite } from '../../ledger/backups/backup-sites.ts';
 import { folderBackups } from '../../ledger/backups/folder-backups.ts';
+import { missingMounts } from '../../ledger/folders/forgotten-mounts.ts';
 import type { Engine } from '../../ledger/volumes/roles-types.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { ownedVolumes } from '../data/volume.ts';
@@ -32,6 +33,9 @@ export type Holding = {
   /** Its complete copies, newest first. */
   readonly copies: readonly HeldCopy[];
 };
+
+/** What the three answers need. A host folder may have no app. */
+export type Held = Omit<Holding, 'id' | 'app'>;
 
 /** A server's volume is listed as its databases. */
 export function holdingsOf(scene: Scene): readonly Holding[] {
@@ -68,21 +72,23 @@ export function holdingsOf(scene: Scene): readonly Holding[] {
 }
 
 /** Each backup has the medium of its target as seen from the folder. */
-export function folderHolding(scene: Scene, app: App, name: string): Holding {
+export function folderHolding(scene: Scene, name: string): Held {
   const saved = folderBackups(scene.view, name)
     .filter(({ snapshot }) => snapshot.isShrunk !== true)
-    .map(({ run: { medium: _ofTarget, ...run }, snapshot: { medium, unread = 0 }, ...backup }) => ({
-      ...scheduledCopy({ ...backup, run: { ...run, ...(medium !== undefined && { medium }) } }),
-      mayLack: unread > 0,
-    }));
-  const where = { store: null, sharesStore: false, hostFolder: name };
+    .map(({ run: { medium: _ofTarget, ...run }, snapshot, ...backup }) => {
+      const { medium, unread = 0, lostMounts = [] } = snapshot;
+      return {
+        ...scheduledCopy({ ...backup, run: { ...run, ...(medium !== undefined && { medium }) } }),
+        mayLack: unread > lostMounts.length || missingMounts(scene.view, snapshot).length > 0,
+      };
+    });
   return {
-    id: `${app.id}/${name}`,
     type: 'volume',
     name,
-    app,
     addon: null,
-    ...where,
+    store: null,
+    sharesStore: false,
+    hostFolder: name,
     copies: held(scene, saved, 0),
   };
 }

@@ -18,6 +18,7 @@ export type DataResource = {
   /** `dyno` is data outside a volume. Its name is its path. */
   readonly type: 'volume' | Engine | 'folder' | 'dyno';
   readonly name: string;
+  /** Its id and name are empty for a host folder that no app mounts. */
   readonly app: AppRef;
   /** The host that writes it. Null for a host folder, and for a database on a server that Kith does not run. */
   readonly peer: PeerRef | null;

@@ -1,7 +1,7 @@
 import type { App } from '../../ledger/apps/app-types.ts';
 import { privilegesOf } from '../../ledger/containers/privileges.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
-import { appRef, liveApps } from '../app.ts';
+import { appRef, liveApps, type AppRef } from '../app.ts';
 import { peerRef } from '../peer-names.ts';
 import { isoTime } from '../time.ts';
 import {
@@ -12,7 +12,7 @@ import {
   targetText,
   type Survey,
 } from './answers.ts';
-import { folderHolding, holdingsOf, type Holding } from './holdings.ts';
+import { folderHolding, holdingsOf, type Held } from './holdings.ts';
 import type { DataResource, SurvivalAnswer } from './inventory-types.ts';
 import { lastTestRestore } from './test-restores.ts';
 import type { Addon } from '../../ledger/addons/addon-types.ts';
@@ -22,6 +22,16 @@ import type { RecordedCopy } from '../../ledger/backups/copy-types.ts';
 import { unkeptPaths } from '../../lib/reports/unkept-data.ts';
 import { visibleText } from '../../lib/text/visible-text.ts';
 import { unkeptDynos, unkeptName } from '../data/unkept.ts';
+
+/** Scripts and older clients read the app of every entry, so it is never null. */
+export const NO_APP: AppRef = { id: '', name: '' };
+
+/** The data of all apps, and the host folders that none of them mounts. */
+export function wholeInventory(survey: Survey): readonly DataResource[] {
+  const mounted = new Set(liveApps(survey.view).flatMap(foldersOf));
+  const others = [...survey.view.folders.keys()].filter((name) => !mounted.has(name));
+  return [...inventoryOf(survey), ...others.map((name) => folderData(survey, NO_APP, name))];
+}
 
 /** All data that the apps own or use, sorted by app and name. */
 export function inventoryOf(
@@ -37,17 +47,17 @@ export function inventoryOf(
   );
   return holdingsOf(survey)
     .filter(({ id, app }) => used.has(id) || used.has(app.id))
-    .map((holding) => dataResource(survey, holding))
+    .map((holding) => dataResource(survey, holding, holding.id, appRef(holding.app)))
     .concat(
-      apps.flatMap((app) => foldersOf(survey, app)),
+      apps.flatMap((app) => foldersOf(app).map((name) => folderData(survey, appRef(app), name))),
       unkeptOf(survey, apps),
     )
     .sort((a, b) => a.app.name.localeCompare(b.app.name) || a.name.localeCompare(b.name));
 }
 
-function dataResource(survey: Survey, holding: Holding): DataResource {
-  const { id, type, name, app, store, copies, addon } = holding;
-  const backup = [...copies, ...inheritedCopies(survey, app, addon)].find(
+function dataResource(survey: Survey, holding: Held, id: string, app: AppRef): DataResource {
+  const { type, name, store, copies, addon } = holding;
+  const backup = [...copies, ...inheritedCopies(survey, addon)].find(
     (copy) => copy.kind === 'scheduled' || copy.kind === 'manual',
   );
   const passed = lastTestRestore(survey.view, holding, 'passed');
@@ -56,7 +66,7 @@ function dataResource(survey: Survey, holding: Holding): DataResource {
     id,
     type,
     name,
-    app: appRef(app),
+    app,
     peer: store && peerRef(survey.view, writerOf(store.volume)),
     last_backup: backup
       ? { created_at: isoTime(backup.at), location: targetText(survey, backup.location) }
@@ -70,11 +80,12 @@ function dataResource(survey: Survey, holding: Holding): DataResource {
 }
 
 /** A database that returned from the trash has a new id, and its earlier backups have the old one. */
-function inheritedCopies(survey: Survey, app: App, addon: Addon | null | undefined): readonly RecordedCopy[] {
+function inheritedCopies(survey: Survey, addon: Addon | null | undefined): readonly RecordedCopy[] {
   if (addon?.isHeir !== true || addon.from == null) return [];
+  const app = survey.view.apps.get(addon.app);
   return [
-    ...copiesOf(survey.view, { type: 'database', app: app.id, addon: addon.from }, survey),
-    ...inheritedCopies(survey, app, app.addons.get(addon.from)),
+    ...copiesOf(survey.view, { type: 'database', app: addon.app, addon: addon.from }, survey),
+    ...inheritedCopies(survey, app?.addons.get(addon.from)),
   ];
 }
 
@@ -102,19 +113,24 @@ function unkeptOf({ view, peers }: Survey, apps: readonly App[]): readonly DataR
   });
 }
 
-function foldersOf(survey: Survey, app: App): readonly DataResource[] {
-  const { view } = survey;
+function foldersOf(app: App): readonly string[] {
   const mounts = app.containers.values().flatMap((container) => privilegesOf(container, 'folder'));
-  return [...new Set(mounts.map(({ name }) => name))].map((name) => {
-    const holding = folderHolding(survey, app, name);
-    const isOn = view.backedUpFolders?.has(name) === true;
-    const data = { ...dataResource(survey, holding), type: 'folder', backups: isOn } as const;
-    if (holding.copies.length > 0) return { ...data, dead_host: folderAfterDeadHost(survey, holding) };
-    const lack =
-      folderSchedules(view).length > 0
-        ? 'no backup yet'
-        : 'no backup of the cluster with restic is scheduled';
-    const none: SurvivalAnswer = { verdict: 'no', text: isOn ? lack : 'its backups are off' };
-    return { ...data, dead_host: none, deletion: none, fire: none };
-  });
+  return [...new Set(mounts.map(({ name }) => name))];
+}
+
+function folderData(survey: Survey, app: AppRef, name: string): DataResource {
+  const { view } = survey;
+  const holding = folderHolding(survey, name);
+  const isOn = view.backedUpFolders?.has(name) === true;
+  const data = {
+    ...dataResource(survey, holding, `${app.id}/${name}`, app),
+    type: 'folder',
+    backups: isOn,
+  } as const;
+  const deadHost = folderAfterDeadHost(survey, holding);
+  if (holding.copies.length > 0) return { ...data, dead_host: deadHost };
+  const lack =
+    folderSchedules(view).length > 0 ? 'no backup yet' : 'no backup of the cluster with restic is scheduled';
+  const none: SurvivalAnswer = { verdict: 'no', text: isOn ? lack : 'its backups are off' };
+  return { ...data, dead_host: deadHost.verdict === 'yes' ? deadHost : none, deletion: none, fire: none };
 }

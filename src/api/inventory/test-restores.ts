@@ -1,12 +1,12 @@
 import type { Proof, ProofSubject } from '../../ledger/backups/proof-types.ts';
 import { standingOf } from '../../ledger/backups/proofs.ts';
 import type { View } from '../../ledger/view.ts';
-import type { HeldCopy, Holding } from './holdings.ts';
+import type { Held, HeldCopy } from './holdings.ts';
 
 /** The latest such test of the schedule that made this copy. A backup from before the data existed proves nothing. */
 export function testRestoreOf(
   view: View,
-  { addon, store }: Holding,
+  { addon, store }: Held,
   copy: HeldCopy,
   outcome: 'passed' | 'failed',
 ): Proof | null {
@@ -22,7 +22,7 @@ export function testRestoreOf(
   return proof && proof.backupAt >= ((addon ?? store?.volume)?.createdAt ?? 0) ? proof : null;
 }
 
-export function lastTestRestore(view: View, holding: Holding, outcome: 'passed' | 'failed'): Proof | null {
+export function lastTestRestore(view: View, holding: Held, outcome: 'passed' | 'failed'): Proof | null {
   // An ended schedule is never tested again, so its failure would stand for ever.
   // Its pass counts while its backups exist, unless a later test failed.
   const copies = holding.copies.filter(

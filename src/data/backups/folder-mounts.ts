@@ -116,7 +116,9 @@ export function mountsText(paths: readonly string[]): string {
 }
 
 function asWord(path: string): string {
-  return /^\w[\w./-]*$/.test(path) ? path : shellQuote(visibleText(path.startsWith('-') ? `./${path}` : path));
+  return /^\w[\w./-]*$/.test(path)
+    ? path
+    : shellQuote(visibleText(path.startsWith('-') ? `./${path}` : path));
 }
 
 /** The outer ones come first. */
@@ -125,4 +127,3 @@ function recorded(mounts: readonly InnerMount[]): readonly InnerMount[] {
     .toSorted((a, b) => a.path.split('/').length - b.path.split('/').length)
     .slice(0, MOUNTS_MAX);
 }
-

@@ -15,4 +15,3 @@ export function mountsInside(table: readonly Mount[], root: string): ReadonlyMap
   const passing = inside.filter(([path, type]) => PASSING_TYPES.test(type) || PASSING_PATHS.test(`/${path}`));
   return new Map(inside.filter(([path]) => !passing.some(([other]) => isWithin(other, path))));
 }
-

@@ -1,6 +1,6 @@
 import { missingSteps, type MissingStep } from '../../api/hosts/missing-steps.ts';
 import type { DataResource, PlannedSwitch } from '../../api/inventory/inventory-types.ts';
-import { inventoryOf } from '../../api/inventory/inventory.ts';
+import { wholeInventory } from '../../api/inventory/inventory.ts';
 import type { Networks } from '../../api/inventory/target-networks.ts';
 import { hostLosses, sceneOf } from '../../api/survival/host-losses.ts';
 import type { HostLoss, UplinkLoss } from '../../api/survival/loss-types.ts';
@@ -49,7 +49,7 @@ export function doctorResource(
   const runtimes = isRemoved ? [] : hostRuntimes(view, statuses);
   const scene = sceneOf(view, statuses, servers, now);
   const uplinks = uplinkLosses(scene);
-  const data = isRemoved ? [] : inventoryOf({ ...scene, networks, showsTargets: true });
+  const data = isRemoved ? [] : wholeInventory({ ...scene, networks, showsTargets: true });
   return {
     problems: [...markEffects(sight, diagnose(sight, examinations)), ...unfinishedUpgrade(steps)].map(
       problemResource,

@@ -10,7 +10,13 @@
  */
 import { basename, join } from 'node:path';
 import { DRAFT_PREFIX } from '../../../../src/data/backups/folder-batches.ts';
-import { expectedMounts, howToForget, howToRefill, judgeMounts, mountsText } from '../../../../src/data/backups/folder-mounts.ts';
+import {
+  expectedMounts,
+  howToForget,
+  howToRefill,
+  judgeMounts,
+  mountsText,
+} from '../../../../src/data/backups/folder-mounts.ts';
 import { isForgotten } from '../../../../src/ledger/folders/forgotten-mounts.ts';
 import { hasShrunk, targetsInFolder } from '../../../../src/data/backups/folder-rules.ts';
 import { parseMounts } from '../../../../src/dynos/folders/mount-table.ts';
