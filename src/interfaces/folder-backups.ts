@@ -18,7 +18,7 @@ export type RestoredFiles = {
   readonly replaced: number;
   readonly bytes: number;
   readonly skipped: readonly Skipped[];
-  /** The number of entries that the disk has refused. */
+  /** The number of entries that could not be written. */
   readonly failed: number;
   readonly warnings: readonly string[];
 };

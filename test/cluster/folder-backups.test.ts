@@ -207,11 +207,30 @@ describe('a mount inside the folder', { tags: ['root'] }, () => {
     expect(await ash.kith(['backups', '--find', 'wedding'])).toContain(whole);
   });
 
+  test('gets no files while it is bare, but the rest returns', async () => {
+    fs.rmSync(at('.marker'));
+    const done = await ash.tryKith(['backups:restore', whole, '--folder', 'photos']);
+    expect(done).toMatchObject({ status: 1, stderr: expect.stringContaining('Could not restore "my disk"') });
+    expect([fs.existsSync(at('.marker')), fs.readdirSync(point)]).toEqual([true, []]);
+    const { stderr } = await ash.tryKith(['backups:restore', await lastId(), '--folder', 'photos']);
+    expect(stderr).toContain(`${whole} --folder photos --path 'my disk'`);
+  });
+
+  test('is still lost on a blank disk, which a restore fills', async () => {
+    execFileSync('mount', ['--bind', fs.mkdtempSync(second), point]);
+    expect((await backUp()).error).toContain('the mount "my disk"');
+    await ash.kith(['backups:restore', whole, '--folder', 'photos', '--path', 'my disk']);
+    expect(fs.readdirSync(point)).toEqual(['wedding.jpg']);
+    execFileSync('umount', [point]);
+  });
+
   test('is no longer needed once an admin has forgotten it', async () => {
     expect((await ash.tryKith(['folders:add', 'photos', '--forget-mount', 'typo'])).stderr).toContain(
       '"my disk"',
     );
     await ash.kith(['folders:add', 'photos', '--forget-mount', `${point}/`]);
+    await ash.kith(['backups:restore', whole, '--folder', 'photos']);
+    expect(fs.readdirSync(point)).toEqual(['wedding.jpg']);
     expect(await backUp()).toMatchObject({ status: 'succeeded' });
     expect((await backups()).map(({ id }) => id)).not.toContain(whole);
   });

@@ -12,8 +12,8 @@ import type { FileSearchResource, FoundFileResource } from '../../../src/api/fil
 import { comparedWith, missingFirst, VERSIONS_MAX } from '../../../src/api/files/file-versions.ts';
 import { decodeRaw } from '../../../src/api/files/raw-path.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
-import { mountsText, rememberedMounts } from '../../../src/data/backups/folder-mounts.ts';
-import { forgottenMounts, isForgotten } from '../../../src/ledger/folders/forgotten-mounts.ts';
+import { howToRefill, mountsText, rememberedMounts } from '../../../src/data/backups/folder-mounts.ts';
+import { forgottenMounts, isForgotten, missingMounts } from '../../../src/ledger/folders/forgotten-mounts.ts';
 import { folderStates, hostOfFolder, whyNoFolderBackups } from '../../../src/data/backups/folder-rules.ts';
 import { mustFindFolder } from '../../../src/dynos/folders/mount-rules.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
@@ -125,9 +125,17 @@ export async function restoreFolder(
       `Restored files in the host folder ${name} from backup ${shortBackupId(backup.run)}`,
     );
   const { unread = 0, isShrunk = false } = backup.snapshot;
-  // A name that the disk refuses would keep the folder waiting for ever, but room can be made.
-  const lacksRoom = done.skipped.some(({ reason }) => reason === 'no_room' || reason === 'denied');
-  if (path === null && !isShrunk && !lacksRoom) await endWait(request, name, host.peer);
+  // A name that the disk refuses would keep the folder waiting for ever, but room can be made, and a disk mounted.
+  const isUnfinished = done.skipped.some(({ reason }) => ['no_room', 'denied', 'unmounted'].includes(reason));
+  const refills = missingMounts(view, backup.snapshot)
+    .filter((mount) => path === null || isWithin(path, mount) || isWithin(mount, path))
+    .flatMap((mount) => {
+      const refill = howToRefill(view, name, mount);
+      return refill === null
+        ? []
+        : `This backup lacks ${mountsText([mount])}. To get those files, run ${refill}`;
+    });
+  if (path === null && !isShrunk && !isUnfinished) await endWait(request, name, host.peer);
   const isShared = places.values().every(({ fileSystem }) => /^(?:nfs|cifs|smb3|ceph|fuse)/.test(fileSystem));
   const hasOthers = folderStates(view, request.peers(), name).length > 1 && !isShared;
   return ok({
@@ -135,7 +143,8 @@ export async function restoreFolder(
     ...done,
     warnings: [
       ...warnings,
-      ...(unread > 0 || isShrunk
+      ...refills,
+      ...(refills.length === 0 && (unread > 0 || isShrunk)
         ? ['This backup may lack files. To add more, repeat this with an older one']
         : []),
       ...(hasOthers && added + replaced > 0

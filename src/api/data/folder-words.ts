@@ -14,7 +14,7 @@ export function restoreSummary(
 /** Null if the restore is complete. */
 export function restoreFailure({ failed = 0 }: FolderRestoreResource): string | null {
   if (failed === 0) return null;
-  return `The restore is incomplete: the disk refused ${failed} ${failed === 1 ? 'file or folder' : 'files or folders'}`;
+  return `The restore is incomplete: ${failed} ${failed === 1 ? 'file or folder' : 'files or folders'} could not be written`;
 }
 
 export function restoreProgress(

@@ -49,7 +49,7 @@ export type FolderRestoreResource = {
   readonly bytes: number;
   /** What was not restored, with up to 100 paths for each reason. A folder stands for its contents. */
   readonly skipped?: readonly { readonly path: string; readonly reason: string }[];
-  /** The number of entries that the disk has refused. Unless it is 0, the restore is incomplete. */
+  /** The number of entries that could not be written. Unless it is 0, the restore is incomplete. */
   readonly failed?: number;
   readonly warnings: readonly string[];
 };

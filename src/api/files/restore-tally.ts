@@ -11,12 +11,13 @@ const CHOICES = {
     "Old files would damage the database server's data that is there now. To get the saved data, stop the server, move its files away and restore again",
   blocked: 'A file or link stands in place of a folder, or the reverse. Move it away, and restore again',
 } as const;
-/** The disk has refused these, so the restore is incomplete. */
+/** These could not be written, so the restore is incomplete. */
 const FAILURES = {
   bad_name: 'The disk does not allow such a name',
   name_taken: 'The disk takes such a name for another one that is there, as if it ignores case',
   no_links: 'The disk does not allow symbolic links',
   too_large: 'The disk does not allow files of that size',
+  unmounted: 'A disk was mounted there, and is not now',
   no_room: 'The disk has no room. Free some space, and restore again',
   denied: "The agent's user may not write there",
 } as const;

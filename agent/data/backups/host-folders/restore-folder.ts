@@ -24,10 +24,14 @@ import {
   type Tally,
   warningsOf,
 } from '../../../../src/api/files/restore-tally.ts';
+import { bareMountPoints, expectedMounts, howToForget } from '../../../../src/data/backups/folder-mounts.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { FolderRestore, RestoredFiles } from '../../../../src/interfaces/folder-backups.ts';
 import type { FolderBackup } from '../../../../src/ledger/backups/folder-backups.ts';
+import type { InnerMount } from '../../../../src/ledger/folders/folder-types.ts';
+import { isWithin } from '../../../../src/lib/limits/mount-paths.ts';
 import { largeSize } from '../../../../src/lib/text/large-size.ts';
+import { visibleText } from '../../../../src/lib/text/visible-text.ts';
 import { freeBytesOf, UNPACK_RESERVE_MIB } from '../../../lib/files/keep-room.ts';
 import { mayChangeOwners } from '../../../lib/processes/capabilities.ts';
 import { notInBackup } from '../../lib/volume-tar.ts';
@@ -45,13 +49,20 @@ import {
   reachFolder,
   whileMounted,
 } from './reach-folder.ts';
+import { mustKeepMounts, seeMounts } from './see-mounts.ts';
 
 /** Each batch starts restic, which loads the repository's index. A slow share still takes one within the helper's hour. */
 const BATCH_BYTES_MAX = 8 * 1024 ** 3;
 const RESERVE_BYTES = UNPACK_RESERVE_MIB * 1024 ** 2;
 
 type Report = (doneBytes: number, totalBytes: number) => void;
-type Job = { readonly parts: BackupParts; readonly backup: FolderBackup; readonly folder: ReachedFolder };
+type Job = {
+  readonly parts: BackupParts;
+  readonly backup: FolderBackup;
+  readonly folder: ReachedFolder;
+  /** The mounts inside the folder that the restore may write to. */
+  readonly disks: readonly InnerMount[];
+};
 /** `twins` maps the inode of a file with several names to a name that the host folder has. */
 type Plan = { readonly file: string; readonly twins: Map<string, string> };
 
@@ -62,13 +73,25 @@ export async function restoreFolder(
   report: Report,
 ): Promise<RestoredFiles> {
   const folder = await reachFolder(parts, name);
-  const scope: Scope = { path: path === null ? null : rawOf(path), overwrites, leftOut: new Map() };
+  const expected = expectedMounts(parts.localPeer.view(), name, parts.localPeer.self, backup.snapshot);
+  const seen = await seeMounts(folder, expected);
+  const bare = [...new Set([...bareMountPoints(expected, seen), ...folder.unmounted])];
+  const disks = seen.filter(({ kind }) => kind !== null);
+  const leftOut = new Map(bare.map((each) => [rawOf(each), 'unmounted'] as const));
+  const scope: Scope = { path: path === null ? null : rawOf(path), overwrites, leftOut };
   const tally = await whileMounted(parts, folder, (lost) => {
     const closing = AbortSignal.any([parts.closing, lost]);
-    return restore({ parts: { ...parts, closing }, backup, folder }, scope, report);
+    return restore({ parts: { ...parts, closing }, backup, folder, disks }, scope, report);
   }).catch((error: unknown) => Promise.reject(folderFailure(parts, name, folder.root, error)));
   const { added, replaced, bytes, skipped, unowned } = tally;
   const warnings = [...warningsOf(tally)];
+  const first = bare.find((each) =>
+    skipped.some((skip) => skip.reason === 'unmounted' && skip.path === each),
+  );
+  if (first !== undefined)
+    warnings.push(
+      `Mount a disk at "${visibleText(first)}", and restore again. To put its files on the folder's own disk instead, first ${howToForget(name, first, folder.unmounted.includes(first))}`,
+    );
   if (unowned > 0 || (added + replaced > 0 && !mayChangeOwners()))
     warnings.push(
       `The agent on "${parts.name}" may not set owners there, so check who owns the restored files`,
@@ -143,36 +166,44 @@ async function* stepsOf({ file, twins }: Plan): AsyncGenerator<Step> {
 }
 
 /** Returns the bytes to fetch. Refuses files that fit the disk one by one but not together, which suggests the wrong disk. */
-async function measure({ parts, folder }: Job, plan: Plan): Promise<number> {
-  const freeBytes = await roomIn(folder);
-  let [totalBytes, neededBytes] = [0, 0];
+async function measure(job: Job, plan: Plan): Promise<number> {
+  const { parts, folder } = job;
+  const needs = new Map<string, { readonly freeBytes: number; neededBytes: number }>();
+  let totalBytes = 0;
   for await (const step of stepsOf(plan)) {
     totalBytes += fetchedBytes(step);
     if (step.do !== 'add' || step.twin !== undefined || step.replaces) continue;
+    const disk = diskOf(job, step.path);
+    const need = needs.get(disk) ?? { freeBytes: await roomIn(folder, disk), neededBytes: 0 };
+    needs.set(disk, need);
     for (const { dataBytes } of [step.entry, ...step.journals])
-      if (dataBytes <= freeBytes) neededBytes += dataBytes;
+      if (dataBytes <= need.freeBytes) need.neededBytes += dataBytes;
   }
-  if (neededBytes <= freeBytes) return totalBytes;
+  const full = needs.entries().find(([, { freeBytes, neededBytes }]) => neededBytes > freeBytes);
+  if (full === undefined) return totalBytes;
+  const [disk, { freeBytes, neededBytes }] = full;
+  const where = disk === '' ? 'its disk' : `the disk at "${visibleText(disk)}"`;
   throw new PlatformError(
     'disk_full',
-    `The folder "${folder.name}" on "${parts.name}" lacks ${largeSize(neededBytes)} of files, but its disk has room for ${largeSize(freeBytes)}`,
+    `The folder "${folder.name}" on "${parts.name}" lacks ${largeSize(neededBytes)} of files, but ${where} has room for ${largeSize(freeBytes)}`,
     { hint: 'Check that the right disk is mounted, or restore a part with --path' },
   );
 }
 
 async function addBatch(
-  { parts, backup, folder }: Job,
+  job: Job,
   { steps, paths, large }: Batch,
   state: AddState,
   onBytes: (bytes: number) => void,
 ): Promise<AddResult> {
+  const { parts, backup, folder, disks } = job;
   const { calls, root } = folder;
   if (steps.every((step) => isLost(step, state.lost))) return { state, unlinked: [] };
   // It would fill the disk for nothing. Only a try shows how much room a file with holes takes.
   if (
     large !== null &&
     large.entry.dataBytes === large.entry.bytes &&
-    large.entry.bytes > (await roomIn(folder))
+    large.entry.bytes > (await roomIn(folder, diskOf(job, large.path)))
   ) {
     noteSkip(state.tally, large.path, 'no_room');
     return { state: { ...state, failed: large.path }, unlinked: [] };
@@ -182,14 +213,21 @@ async function addBatch(
     await restoreSnapshot(parts, backup, { into: staged.path, path: null, only: paths, onBytes });
   // The files would otherwise go into a bare mount point.
   await mustBeMounted(parts, folder);
+  await mustKeepMounts(folder, disks);
   const order = { staged: staged.path, root, steps, state, mark: unfinishedMark(locateSnapshot(backup).id) };
   return await (large === null
     ? calls.applySteps(order)
     : addLargeFile(parts, backup, large.path, calls, order, onBytes));
 }
 
-async function roomIn({ calls, root }: ReachedFolder): Promise<number> {
-  const { freeBytes, totalBytes } = await calls.space(root);
+/** The mount point that holds a raw path. Empty for the folder's own disk. */
+function diskOf({ disks }: Job, path: string): string {
+  const around = disks.map((each) => each.path).filter((point) => isWithin(rawOf(point), path));
+  return around.sort().at(-1) ?? '';
+}
+
+async function roomIn({ calls, root }: ReachedFolder, disk: string): Promise<number> {
+  const { freeBytes, totalBytes } = await calls.space(join(root, disk));
   // Some FUSE programs report no size.
   return totalBytes === 0 ? Infinity : freeBytes;
 }

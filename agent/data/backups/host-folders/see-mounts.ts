@@ -1,7 +1,8 @@
 import { join } from 'node:path';
-import type { SeenPoint } from '../../../../src/data/backups/folder-mounts.ts';
+import { mountsText, type SeenPoint } from '../../../../src/data/backups/folder-mounts.ts';
 import { IN_MEMORY, parseMounts } from '../../../../src/dynos/folders/mount-table.ts';
 import { mountsInside } from '../../../../src/dynos/folders/mounts-inside.ts';
+import { PlatformError } from '../../../../src/errors.ts';
 import type { InnerMount } from '../../../../src/ledger/folders/folder-types.ts';
 import { hasCode } from '../../../lib/files/system-calls.ts';
 import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
@@ -27,5 +28,16 @@ export async function seeMounts(
     const fileSystem = now.get(look.path) ?? 'autofs';
     if (fileSystem === 'autofs') return { ...look, kind: null };
     return IN_MEMORY.test(fileSystem) ? { ...look, kind: 'memory', bornAt: 0 } : { ...look, kind: 'disk' };
+  });
+}
+
+export async function mustKeepMounts(folder: ReachedFolder, mounts: readonly InnerMount[]): Promise<void> {
+  if (mounts.length === 0) return;
+  const gone = (await seeMounts(folder, mounts))
+    .filter(({ path, kind }) => kind === null && mounts.some((each) => each.path === path))
+    .map(({ path }) => path);
+  if (gone.length === 0) return;
+  throw new PlatformError('unavailable', `The folder "${folder.name}" has just lost ${mountsText(gone)}`, {
+    hint: 'Mount the disk again, and repeat the command',
   });
 }
