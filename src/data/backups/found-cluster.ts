@@ -4,6 +4,7 @@ import { activeBackupSchedules } from '../../ledger/backups/backup-duties.ts';
 import type { BackupFile } from '../../ledger/backups/backup-types.ts';
 import { snapshotBytes } from '../../ledger/backups/snapshots.ts';
 import type { View } from '../../ledger/view.ts';
+import { mountsText } from './folder-mounts.ts';
 import type { FoundBackup } from './inherit-target.ts';
 import { allVolumes, isAmong, missingBlobs } from './obstacles.ts';
 
@@ -35,6 +36,11 @@ export function foundClusterBackup(
     // The slugs in a repository have not been read yet.
     ...(repository === undefined ? missingBlobs(view, (id) => !hasBlob(id), false) : []),
   ];
+  const lostMounts = (archive.snapshots?.folders ?? []).flatMap(({ name, lostMounts: lost = [] }) =>
+    lost.length === 0
+      ? []
+      : `The folder "${name}" lacks the files of ${mountsText(lost.map(({ path }) => path))}`,
+  );
   return {
     subject: { type: 'cluster' },
     at,
@@ -44,6 +50,6 @@ export function foundClusterBackup(
       gaps: gaps.length,
       ...(without.length > 0 && { without }),
     },
-    error: gaps.join('. ').slice(0, BACKUP_ERROR_LENGTH_MAX) || null,
+    error: [...gaps, ...lostMounts].join('. ').slice(0, BACKUP_ERROR_LENGTH_MAX) || null,
   };
 }

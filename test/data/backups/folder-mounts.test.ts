@@ -6,6 +6,7 @@ import {
   folderRestoreNotes,
   lastRunsWithFolders,
 } from '../../../src/data/backups/folder-rules.ts';
+import { foundClusterBackup } from '../../../src/data/backups/found-cluster.ts';
 import { parseMounts } from '../../../src/dynos/folders/mount-table.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { View } from '../../../src/ledger/view.ts';
@@ -117,4 +118,13 @@ test('a restored cluster names the mounts of a folder, and the backup that has a
   );
   expect(note).toContain('with the mounts "films", "photos" inside it');
   expect(note).toMatch(/restore \S+ --folder lib` and `kith backups:restore \S+ --folder lib --path photos`/);
+});
+
+test('a backup that lacks a mount is still partial for a restored cluster', () => {
+  const view = { apps: new Map(), backups: { runs: [], schedules: new Map() } } as never;
+  const snapshots = { repository: 'r', list: [], folders: [{ name: 'lib', bytes: 1, lostMounts: [photos] }] };
+  const contents = { inline: new Map(), hasBlob: () => true };
+  expect(foundClusterBackup(view, 0, { bytes: 1, snapshots } as never, contents).error).toContain(
+    'the mount "photos"',
+  );
 });

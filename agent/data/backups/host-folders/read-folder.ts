@@ -129,7 +129,8 @@ async function read(
   const example = visibleText((unread[0] || '.').slice(0, SHOWN_LENGTH_MAX));
   const gap = `Cannot read ${count === 1 ? '' : `${count} files, such as `}"${example}" in the folder "${name}" on "${parts.name}". Check the disk, and the rights of the agent's user`;
   if (bytes === 0 || restic === undefined) return count > 0 ? { snapshot: null, faults: [gap] } : nothing;
-  const isShrunk = hasShrunk(bytes, expectedBytes);
+  // A lost mount explains the size, and the rest of the snapshot can be believed.
+  const isShrunk = lost.length === 0 && hasShrunk(bytes, expectedBytes);
   const host = { mounts: parseMounts(textOrEmpty('/proc/self/mountinfo')), sys: '/sys' };
   const medium = target === null ? null : await mediumOf(host, target, [folder.root]);
   const snapshot: FolderSnapshot = {
