@@ -20,7 +20,7 @@ export function unsettledNote(
     if (part?.unsettled === undefined) return [];
     const { count, paths } = part.unsettled;
     const app = view.apps.values().find(({ volumes }) => volume !== null && volumes.has(volume));
-    const folder = 'name' in each ? ` in the host folder "${each.name}"` : '';
+    const folder = 'name' in each ? ` in the host folder "${String(each.name)}"` : '';
     const where = volume && app ? ` in "${app.volumes.get(volume)?.name}" of "${app.name}"` : folder;
     const names = paths.map((path) => JSON.stringify(path)).join(', ') + andMore(count - paths.length);
     return `${count} ${count === 1 ? 'file' : 'files'}${where}${showsPaths ? ` (${names})` : ''}`;

@@ -89,7 +89,7 @@ async function saved(script: string) {
         () => undefined,
       ),
     /** Moves the host folder or the data disk to what `mount` mounts at "disk". */
-    moveTo(place: keyof typeof places, mount: string) {
+    moveTo: (place: keyof typeof places, mount: string) => {
       const above = join(dir.path, place);
       fs.mkdirSync(join(above, 'disk'), { recursive: true });
       sh(above, mount);

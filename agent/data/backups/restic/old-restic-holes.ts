@@ -86,7 +86,11 @@ async function dump(
     () => output.end(),
     (error: unknown) => output.destroy(error as Error),
   );
-  await writeWithHoles(file, output).finally(() => dumping);
+  try {
+    await writeWithHoles(file, output);
+  } finally {
+    await dumping;
+  }
 }
 
 async function imitate(path: string, { uid, gid, mode, mtimeNs, xattrs }: SavedEntry): Promise<void> {
