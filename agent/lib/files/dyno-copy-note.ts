@@ -16,10 +16,9 @@ export const trashedShape = z.object({
 const noteShape = trashedShape.extend({
   /** The bytes of its files. */
   weight: z.number(),
-  /** These three are explained in `SizedCopy`. */
+  /** These two are explained in `SizedCopy`. */
   isTight: z.boolean().optional(),
   sum: z.string().optional(),
-  ranMs: z.number().optional(),
 });
 
 /** With `isLeft`, `lost` names the files, so that an older agent never restores an empty copy. */

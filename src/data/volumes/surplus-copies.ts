@@ -8,15 +8,16 @@ export type SizedCopy = DynoCopyName & {
   readonly isTight?: boolean | undefined;
   /** The same for copies with the same files. */
   readonly sum?: string | undefined;
-  /** How long its dyno ran. */
-  readonly ranMs?: number | undefined;
 };
 
 /** What the copies of one process type may take on a host. */
 export const TYPE_BYTES_MAX = 2 * TRASHED_BYTES_MAX;
 /** So that a crash loop cannot use up a disk's reserve. */
 const TIGHT_BYTES_MAX = 128 * 2 ** 20;
-export const TYPE_COPIES_MAX = 100;
+/** Beyond these, a copy goes if a later one has the same files. That loses nothing. */
+export const UNCOMPARED_COPIES_MAX = 100;
+/** Each copy counts as at least this, so that the limit of bytes also bounds their number. */
+const COPY_BYTES_MIN = 2 ** 20;
 
 /**
  * The copies of ended dynos that a host's trash gives up. Each process type keeps all until they exceed its bytes. Then
@@ -44,28 +45,11 @@ function nextToGo<Copy extends SizedCopy>(all: readonly Copy[]): Copy | undefine
   if (first === undefined || rest.length === 0) return undefined;
   if (kindOf(first) === 'note') return first;
   const older = all.slice(0, -1);
-  const total = all.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0);
+  const total = all.reduce((sum, { bytes }) => sum + Math.max(bytes ?? 0, COPY_BYTES_MIN), 0);
   const isOver = total > (kindOf(first) === 'tight' ? TIGHT_BYTES_MAX : TYPE_BYTES_MAX);
   // The sort is stable, so the earliest of equals stays.
   if (isOver && older.length > 1) return older.toSorted((a, b) => (b.bytes ?? 0) - (a.bytes ?? 0)).at(-1);
-  if (all.length <= TYPE_COPIES_MAX) return undefined;
-  const twin = older.find(
-    ({ sum }, at) => sum !== undefined && all.findLastIndex((each) => each.sum === sum) > at,
-  );
-  return twin ?? briefestOfMany(older);
-}
-
-/**
- * A size does not tell a few rows from none, but a crash loop leaves many copies of one size, from dynos that hardly ran.
- * The first of that size may be from before the loop.
- */
-function briefestOfMany<Copy extends SizedCopy>(copies: readonly Copy[]): Copy | undefined {
-  const [alike = []] = [...Map.groupBy(copies, ({ bytes }) => bytes).values()].sort(
-    (a, b) => b.length - a.length,
-  );
-  const ranMs = (copy: Copy): number => copy.ranMs ?? Number.MAX_SAFE_INTEGER;
-  return (alike.length > 1 ? alike : copies)
-    .slice(1)
-    .toSorted((a, b) => ranMs(b) - ranMs(a))
-    .at(-1);
+  if (all.length <= UNCOMPARED_COPIES_MAX) return undefined;
+  const lastOf = new Map(all.map((copy) => [copy.sum, copy]));
+  return older.find((copy) => copy.sum !== undefined && lastOf.get(copy.sum) !== copy);
 }

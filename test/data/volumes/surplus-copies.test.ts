@@ -6,7 +6,7 @@ import {
   surplusCopies,
   type SizedCopy,
   TYPE_BYTES_MAX,
-  TYPE_COPIES_MAX,
+  UNCOMPARED_COPIES_MAX,
 } from '../../../src/data/volumes/surplus-copies.ts';
 import type { AppId, DynoId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -42,7 +42,8 @@ test('after any endings, each type has all that fits, with its newest and its fi
     isOneOff: fc.boolean(),
     bytes: fc.option(fc.nat(8).map((eighths) => eighths * 128 * MIB)),
   });
-  const total = (copies: readonly SizedCopy[]) => copies.reduce((sum, { bytes }) => sum + bytes!, 0);
+  const total = (copies: readonly SizedCopy[]) =>
+    copies.reduce((sum, { bytes }) => sum + Math.max(bytes!, MIB), 0);
   const property = fc.property(fc.array(ending, { maxLength: 60 }), (endings) => {
     const all = endings.map((each, at) => copyAt(at, each));
     const trash = afterEndings(all);
@@ -71,17 +72,18 @@ test('copies in the reserve have a smaller limit, which spares the earlier ones'
   expect(afterEndings(all).map(({ at }) => at)).toEqual([0, 1, 2, 3, 8]);
 });
 
-test.each([
-  ['the same files', { ranMs: 1 }, { sum: 'empty' }],
-  ['more tables', { ranMs: 1 }, { bytes: 20_480 }],
-  ['the same size', { ranMs: 60_000 }, {}],
-])('a crash loop with %s never pushes out the rows', (_, rows, empty) => {
-  const all = Array.from({ length: 300 }, (__, at) =>
-    copyAt(at, { sum: String(at), ranMs: 900, ...(at === 120 ? rows : empty) }),
-  );
-  const trash = afterEndings(all);
-  expect(trash).toHaveLength(TYPE_COPIES_MAX);
-  expect(trash).toEqual(expect.arrayContaining([all[120], all.at(-1)]));
+test('a crash loop loses only exact duplicates', () => {
+  const loop = (sumAt: (at: number) => string) =>
+    Array.from({ length: 300 }, (_, at) => copyAt(at, { sum: at === 120 ? 'rows' : sumAt(at) }));
+  const [same, different] = [loop(() => 'empty'), loop(String)];
+  expect(afterEndings(same)).toHaveLength(UNCOMPARED_COPIES_MAX);
+  expect(afterEndings(same)).toEqual(expect.arrayContaining([same[120], same.at(-1)]));
+  expect(afterEndings(different)).toEqual(different);
+});
+
+test('tiny copies are bounded in number, and the latest of equals go first', () => {
+  const all = Array.from({ length: TYPE_BYTES_MAX / MIB + 2 }, (_, at) => copyAt(at, {}));
+  expect(surplusCopies(all)).toEqual(all.slice(-3, -1));
 });
 
 test('no copy is offered in place of a volume, except by the command that mounts it', () => {

@@ -20,7 +20,7 @@ import { sortUnkept } from '../../../../src/data/volumes/sort-unkept.ts';
 import {
   surplusCopies,
   TYPE_BYTES_MAX,
-  TYPE_COPIES_MAX,
+  UNCOMPARED_COPIES_MAX,
 } from '../../../../src/data/volumes/surplus-copies.ts';
 import type { AppId, DynoId } from '../../../../src/ids.ts';
 import type { Logs } from '../../../../src/interfaces/logs.ts';
@@ -331,8 +331,8 @@ export class DynoTrash {
       const dir = join(staged.path, COPY_FILES);
       const made = await stageCopy(dir, found, staging);
       if (made.kept.length + made.lost.length === 0) return;
-      // Larger copies reach the limit of bytes before that of their number.
-      const isTiny = made.kept.length > 0 && made.weight <= TYPE_BYTES_MAX / TYPE_COPIES_MAX;
+      // Larger copies reach the limit of bytes before any is compared.
+      const isTiny = made.kept.length > 0 && made.weight <= TYPE_BYTES_MAX / UNCOMPARED_COPIES_MAX;
       const sum = isTiny ? await sumOfFolder(dir).catch(() => undefined) : undefined;
       await this.#enter(staged.path, dyno, record, endedAt, { ...made, sum, isTight: made.weight > room });
       this.#tell(dyno, entry, made);
@@ -364,7 +364,7 @@ export class DynoTrash {
     endedAt: number,
     note: CopyNote,
   ): Promise<void> {
-    await writeFile(join(staged, COPY_NOTE), JSON.stringify({ ...note, ranMs: endedAt - record.since }));
+    await writeFile(join(staged, COPY_NOTE), JSON.stringify(note));
     await syncFileSystem(staged);
     // Copies are ordered by their dynos' ends, even if the clock has been set back since.
     const future = (await this.#copies()).filter((copy) => copy.at >= Date.now()).map((copy) => copy.at + 1);

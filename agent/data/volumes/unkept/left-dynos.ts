@@ -177,7 +177,7 @@ export class LeftDynos {
       await syncFileSystem(staged.path);
       await removeTree(to);
       await moveDurably(from, to);
-      await replaceFile(join(copy, COPY_NOTE), JSON.stringify({ ...made, ranMs: note.ranMs }));
+      await replaceFile(join(copy, COPY_NOTE), JSON.stringify(made));
       return true;
     } catch (error) {
       if (isUnfit(error)) return false;
