@@ -122,7 +122,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'data/live-copy-engine/{crashes,file-systems,verification}',
     'data/live-copies/feeds',
     'data/services/postgresql-{collations,damage,extensions,upgrade}',
-    'cluster/full-disk',
+    'cluster/{full-disk,round-trips/more-seeds}',
     'sim/{failover-disks,homes,mirrors,volumes}',
   ],
   monitoring: [
