@@ -11,6 +11,7 @@ const SIGNATURES = {
   close: 'int close(int)',
   fallocate: 'int fallocate(int, int, int64_t, int64_t)',
   fcntl: 'int fcntl(int, int, long)',
+  fcntlLock: 'int fcntl(int, int, void *)',
   getsockopt: 'int getsockopt(int, int, int, void *, void *)',
   getxattr: 'long getxattr(const char *, void *, void *, size_t)',
   inotifyAdd: 'int inotify_add_watch(int, const char *, uint32_t)',

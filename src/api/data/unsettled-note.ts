@@ -14,14 +14,11 @@ export function unsettledNote(
   const newest = (snapshots?.list ?? []).filter(
     ({ volume }, at, all) => volume !== null && all.findIndex((each) => each.volume === volume) === at,
   );
-  const all = [{ volume: null, restic }, ...newest, ...(snapshots?.folders ?? [])];
-  const places = all.flatMap((each) => {
-    const { volume, restic: part } = each;
+  const places = [{ volume: null, restic }, ...newest].flatMap(({ volume, restic: part }) => {
     if (part?.unsettled === undefined) return [];
     const { count, paths } = part.unsettled;
     const app = view.apps.values().find(({ volumes }) => volume !== null && volumes.has(volume));
-    const folder = 'name' in each ? ` in the host folder "${String(each.name)}"` : '';
-    const where = volume && app ? ` in "${app.volumes.get(volume)?.name}" of "${app.name}"` : folder;
+    const where = volume && app ? ` in "${app.volumes.get(volume)?.name}" of "${app.name}"` : '';
     const names = paths.map((path) => JSON.stringify(path)).join(', ') + andMore(count - paths.length);
     return `${count} ${count === 1 ? 'file' : 'files'}${where}${showsPaths ? ` (${names})` : ''}`;
   });

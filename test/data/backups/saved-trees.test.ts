@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { addDeletedFiles } from '../../../agent/data/backups/cluster/deleted-files.ts';
@@ -223,5 +224,39 @@ test(
     const job = { signal: parts.closing, report } as never;
     const file = await makeSnapshot(parts, { target, name: 'r', passphrase: null }, { live: tree }, job);
     expect(file.restic?.unsettled).toEqual({ count: 1, paths: ['busy.db'] });
+  },
+);
+
+test.each(['stays open', 'is opened for each write'])(
+  'a backup has one moment of a database that makes checkpoints all the time, and %s',
+  { timeout: 120_000 },
+  async (how) => {
+    const { tree, parts, scratch } = await saved('true');
+    const path = join(tree, 'busy.db');
+    const open = () => {
+      const database = new DatabaseSync(path);
+      database.exec('PRAGMA journal_mode = wal; PRAGMA synchronous = off; PRAGMA wal_autocheckpoint = 1');
+      return database;
+    };
+    let database = open();
+    database.exec('CREATE TABLE notes (body); CREATE INDEX bodies ON notes (body)');
+    database.exec('CREATE TABLE photos AS SELECT randomblob(30000000)');
+    const writing = setInterval(() => {
+      database.exec('INSERT INTO notes VALUES (randomblob(100))');
+      if (how === 'stays open') return;
+      database.close();
+      database = open();
+    }, 2);
+    const job = { signal: parts.closing, report: () => undefined } as never;
+    const making = makeSnapshot(parts, { target, name: 'r', passphrase: null }, { live: tree }, job);
+    const file = await making.finally(() => clearInterval(writing));
+    expect(file.restic?.unsettled).toBeUndefined();
+    await expect.poll(() => database.prepare('PRAGMA wal_checkpoint(TRUNCATE)').get()?.['busy']).toBe(0);
+    database.close();
+
+    const into = scratch().path;
+    await restoreSnapshot(parts, { schedule: { target }, file }, { into, path: null, work: scratch().path });
+    using restored = new DatabaseSync(join(into, 'busy.db'));
+    expect(restored.prepare('PRAGMA integrity_check').all()).toEqual([{ integrity_check: 'ok' }]);
   },
 );

@@ -2,6 +2,7 @@
  * restic reads a SQLite database first and its journal later. The two fit together unless the database file was written
  * in between, as by a checkpoint. So each is looked at once restic has read it, and compared with the snapshot.
  */
+import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { rawOf, shownOf } from '../../../../src/api/files/raw-path.ts';
 import { databaseOf } from '../../../../src/lib/restores/files-together.ts';
@@ -11,6 +12,15 @@ import type { Restic } from '../restic/restic.ts';
 /** The folder's helper checks names much faster than restic reads files, unless it hangs. */
 const WAITING_MAX = 100_000;
 const PATHS_MAX = 400;
+/** Each takes three descriptors. */
+const HELD_MAX = 100;
+
+/** Keeps these databases from changing, as far as their locks allow. The next reading shows whether that has worked. */
+export function holdStill(root: string, paths: readonly string[]): Disposable {
+  const [calls, key] = [helperCalls(root), randomUUID()];
+  calls.holdDatabases(key, root, paths.slice(0, HELD_MAX).map(rawOf)).catch(() => undefined);
+  return { [Symbol.dispose]: () => void calls.releaseDatabases(key).catch(() => undefined) };
+}
 
 /** Watches one reading of a host folder. */
 export class DatabaseWatch {

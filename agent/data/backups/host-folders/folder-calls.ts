@@ -9,11 +9,14 @@ import type { SavedEntry } from '../../../../src/lib/restores/saved-entry.ts';
 import { hasCode } from '../../../lib/files/system-calls.ts';
 import { pathOf } from '../../lib/volume-files/handles.ts';
 import { applySteps, feedFile, isAsSaved } from './add-files.ts';
+import { holdDatabases, releaseDatabases } from './hold-databases.ts';
 import { entryAt, headOf, openFolder } from './pinned-folders.ts';
 
 export const HOST_FOLDER_CALLS = {
   applySteps,
   feedFile,
+  holdDatabases,
+  releaseDatabases,
 
   /** A new file system has `lost+found`. */
   async hasEntries(root: string): Promise<boolean> {

@@ -133,6 +133,7 @@ async function read(
   const isShrunk = lost.length === 0 && hasShrunk(bytes, expectedBytes);
   const host = { mounts: parseMounts(textOrEmpty('/proc/self/mountinfo')), sys: '/sys' };
   const medium = target === null ? null : await mediumOf(host, target, [folder.root]);
+  const flaws = count + lost.length + (restic.unsettled?.count ?? 0);
   const snapshot: FolderSnapshot = {
     id,
     volume: null,
@@ -145,13 +146,19 @@ async function read(
     ...(medium !== null && { medium }),
     mounts,
     ...(lost.length > 0 && { lostMounts: lost }),
-    ...(count + lost.length > 0 && { unread: count + lost.length }),
+    ...(flaws > 0 && { unread: flaws }),
     ...(isShrunk && { isShrunk }),
   };
   const shrinking = isShrunk
     ? [loss(`has shrunk from ${largeSize(expectedBytes)} to ${largeSize(bytes)}`)]
     : [];
-  const gaps = [...mountFaults(parts, folder, lost), ...(count > 0 ? [gap] : [])];
+  const torn = (restic.unsettled?.paths ?? [])
+    .slice(0, 1)
+    .map(
+      (path) =>
+        `The database "${visibleText(path)}" in the folder "${name}" changed each time that Kith read it, so its copy may be damaged. Switch it to WAL mode, or move it into a volume`,
+    );
+  const gaps = [...mountFaults(parts, folder, lost), ...(count > 0 ? [gap] : []), ...torn];
   return { snapshot, faults: gaps.length > 0 ? gaps : shrinking };
 }
 

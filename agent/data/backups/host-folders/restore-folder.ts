@@ -79,12 +79,19 @@ export async function restoreFolder(
   const disks = seen.filter(({ kind }) => kind !== null);
   const leftOut = new Map(bare.map((each) => [rawOf(each), 'unmounted'] as const));
   const scope: Scope = { path: path === null ? null : rawOf(path), overwrites, leftOut };
+  const torn = await tornDatabases(folder, backup, scope);
   const tally = await whileMounted(parts, folder, (lost) => {
     const closing = AbortSignal.any([parts.closing, lost]);
     return restore({ parts: { ...parts, closing }, backup, folder, disks }, scope, report);
   }).catch((error: unknown) => Promise.reject(folderFailure(parts, name, folder.root, error)));
   const { added, replaced, bytes, skipped, unowned } = tally;
-  const warnings = [...warningsOf(tally)];
+  const warnings = [
+    ...warningsOf(tally),
+    ...torn.map(
+      (each) =>
+        `The database "${visibleText(each)}" changed while this backup read it. If it is damaged, restore it from an older backup with --path and --overwrite`,
+    ),
+  ];
   const first = bare.find((each) =>
     skipped.some((skip) => skip.reason === 'unmounted' && skip.path === each),
   );
@@ -97,6 +104,20 @@ export async function restoreFolder(
       `The agent on "${parts.name}" may not set owners there, so check who owns the restored files`,
     );
   return { added, replaced, bytes, skipped, failed: failedCount(tally), warnings };
+}
+
+/** Those that the restore will write. */
+async function tornDatabases(
+  { calls, root }: ReachedFolder,
+  { snapshot }: FolderBackup,
+  { path, overwrites }: Scope,
+): Promise<readonly string[]> {
+  // Before format 24, which lists mounts, these were files that had vanished.
+  if (snapshot.mounts === undefined) return [];
+  const torn = (snapshot.restic?.unsettled?.paths ?? []).map(rawOf);
+  const named = torn.filter((each) => path === null || isWithin(path, each));
+  const staying = overwrites ? [] : await calls.lookUp(root, named);
+  return named.filter((each) => !staying.some(({ name }) => name === each)).map(shownOf);
 }
 
 async function restore(job: Job, scope: Scope, report: Report): Promise<Tally> {

@@ -4,7 +4,7 @@ import type { StillResult } from '../../../../src/interfaces/still-trees.ts';
 import type { VolumeRef } from '../../../../src/interfaces/volumes.ts';
 import type { BackupFile, BackupRun, UnsettledFiles } from '../../../../src/ledger/backups/backup-types.ts';
 import { withoutOthersPoints } from '../../../../src/ledger/backups/point-schedules.ts';
-import { DatabaseWatch } from '../host-folders/database-watch.ts';
+import { DatabaseWatch, holdStill } from '../host-folders/database-watch.ts';
 import type { BackupParts } from '../parts.ts';
 import type { BackupJob } from '../running-backups.ts';
 import type { Repository } from './repository-files.ts';
@@ -105,13 +105,14 @@ async function read(
   });
 }
 
-/** Repeats the reading while it tears a database. The result's `unread` lists those that the last attempt has torn. */
+/** Holds the databases that a reading has torn, and repeats it. `unread` lists those that the last attempt has torn. */
 async function readLive(
   restic: Restic,
   series: SnapshotSeries,
   source: LiveFolder,
   signal: AbortSignal,
 ): Promise<MadeSnapshot> {
+  using holds = new DisposableStack();
   for (let attempt = 1; ; attempt += 1) {
     const [watch, unread] = [new DatabaseWatch(source.live), new Set<string>()];
     const made = await series.backUp(
@@ -119,7 +120,10 @@ async function readLive(
       { ...source, onRead: (path) => watch.onRead(path), onUnread: (path) => void unread.add(path) },
     );
     const torn = await watch.torn(restic, made.id, made.folder);
-    if (torn.length > 0 && attempt < LIVE_ATTEMPTS_MAX) continue;
+    if (torn.length > 0 && attempt < LIVE_ATTEMPTS_MAX) {
+      holds.use(holdStill(source.live, torn));
+      continue;
+    }
     for (const path of unread) source.onUnread?.(path);
     return { ...made, unread: torn.reduce<UnsettledFiles | undefined>(withUnsettled, undefined) };
   }
