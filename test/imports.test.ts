@@ -116,7 +116,7 @@ const OWN_LOOPS = {
     '{dynos/runtimes/docker/docker-dyno,sites/{entrance/lane-pool,link/connection}}.ts',
   ],
   'ends with one job': [
-    'data/backups/folder-helper/folder-helper.ts',
+    'data/backups/{folder-helper/folder-helper,host-folders/hold-databases}.ts',
     'boot/joining/{join-status,refill-store}.ts',
     'data/backups/{cluster/watching-hosts,test-restores/within-budget}.ts',
     '{lib/waiting/unless-late,dynos/one-offs/end-dyno,peer/dyno-manager}.ts',

@@ -44,7 +44,8 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/data/volumes/unkept/data-keeper.ts': 'await moveDurably',
     'agent/data/volumes/volume-sizes.ts': 'await replaceFile',
     'cli/lib/heroku/preload-env.ts': 'replaceFileSync',
-    'agent/data/backups/host-folders/add-files.ts': 'into.sync; await file.sync',
+    'agent/data/backups/host-folders/add-files.ts':
+      'folder.sync; folder.sync; folder.sync; folder.sync; await file.sync; folder.sync; folder.sync',
     'agent/data/backups/host-folders/folder-backups.ts': 'await resticWorkspace.note',
     'agent/data/backups/restic/continue-restore.ts':
       'await replaceFile; await replaceFile; await syncFileSystem; await replaceFile',

@@ -27,7 +27,7 @@ export const PROBLEM_PAGES: Readonly<Record<ProblemId, string>> = {
   backup_site_removed: 'docs/sites/backups.md#remove-a-backup-site',
   backup_target_removed: 'docs/data/backups.md#when-a-backup-fails',
   backup_unproven: 'docs/data/test-restores.md#results',
-  backups_spared: 'docs/trouble/lost-cluster.md#backups-after-a-restore',
+  backups_spared: 'docs/trouble/lost-cluster.md#your-schedules-resume',
   blob_damaged: 'docs/trouble/bad-disk.md#damaged-code-and-images',
   bucket_versioned: 'docs/data/backups.md#space',
   build_failed: 'docs/deploys/builds.md',

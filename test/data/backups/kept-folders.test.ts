@@ -29,7 +29,10 @@ test('a host lists and deletes all that it has set aside, but never a volume or 
     '../volumes.copied-x/.trash/a',
   ]) {
     mkdirSync(dirname(join(dir.path, 'volumes', file)), { recursive: true, mode: 0o700 });
-    writeFileSync(join(dir.path, 'volumes', file), file.endsWith('db') ? 'SQLite format 3\0' : '');
+    writeFileSync(
+      join(dir.path, 'volumes', file),
+      file.endsWith('db') ? 'SQLite format 3\0' : file.endsWith('-wal') ? '' : 'text',
+    );
   }
   const list = async (query: object) =>
     Object.fromEntries(

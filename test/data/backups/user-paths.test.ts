@@ -18,8 +18,6 @@ test("code that knows a user's folder reaches it only through the helper", () =>
     'data/backups/folder-helper/file-calls.ts',
     // It reads only /sys and the data directory itself.
     'data/backups/folder-medium.ts',
-    // It stages an empty model on the data disk. The helper writes to the folder.
-    'data/backups/host-folders/large-file.ts',
     // It takes a folder's path only as a word to hide.
     'peer/self-test/describe-run.ts',
   ]);
