@@ -18,6 +18,9 @@ const FAILURES = {
   no_links: 'The disk does not allow symbolic links',
   too_large: 'The disk does not allow files of that size',
   unmounted: 'A disk was mounted there, and is not now',
+  torn: 'Its copy may be damaged, because it changed while this backup read it. Choose another backup, or move the present database away first',
+  unfinished:
+    'An interrupted restore of another backup has left a part of it. Repeat that restore, or move the part away',
   no_room: 'The disk has no room. Free some space, and restore again',
   denied: "The agent's user may not write there",
 } as const;

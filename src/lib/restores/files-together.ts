@@ -15,6 +15,7 @@ const SERVER_MARKS = ['ibdata1', 'PG_VERSION', 'WiredTiger'];
 /** git itself knows a bare repository by these. */
 const REPOSITORY_MARKS = ['HEAD', 'objects', 'refs'];
 const SETTINGS = /\.(?:conf|cnf|pem|crt|key)$|\.git\/(?:config|hooks\/[^/]+)$/;
+const NOT_DATA: ReadonlySet<string> = new Set(['lost+found', 'config', 'hooks']);
 /** The first bytes of a log, of a rollback journal, of a cleared one, and of an index. https://www.sqlite.org/fileformat.html */
 const JOURNAL_HEADS = /^(?:377f068[23]|d9d505f9|00000000|18e22d00)?$/;
 
@@ -32,9 +33,9 @@ export function isSetting(path: string): boolean {
   return SETTINGS.test(path);
 }
 
-/** Whether a folder with these names holds neither a repository nor a server's data yet. */
+/** Whether a folder with these names holds neither a repository nor a server's data yet. It may have their settings. */
 export function isVacant(names: Iterable<string>): boolean {
-  return Iterator.from(names).every((name) => name.startsWith('.') || name === 'lost+found');
+  return Iterator.from(names).every((name) => name.startsWith('.') || NOT_DATA.has(name) || isSetting(name));
 }
 
 export function journalNames(database: string): readonly string[] {

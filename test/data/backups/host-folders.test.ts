@@ -188,8 +188,16 @@ test('another backup does not finish a half-restored repository', async () => {
   await calls.applySteps({ ...order, steps: order.steps.slice(0, 4) });
   expect(await dir.restore(null, false, unfinishedMark('two'))).toMatchObject({
     added: 0,
-    skipped: [{ path: 'code/.git' }],
+    skipped: [{ path: 'code/.git', reason: 'unfinished' }],
   });
+});
+
+test("a server's data follows its settings into an otherwise empty folder", async () => {
+  const saved = { 'pg/PG_VERSION': '15', 'pg/postgresql.conf': 'c' };
+  await using dir = await folders(saved, {});
+  await dir.restore('pg/postgresql.conf');
+  expect(await dir.restore()).toMatchObject({ added: 1, skipped: [] });
+  expect(dir.all()).toEqual(saved);
 });
 
 test('batches name each wanted file once, no other file, and keep to their size', async () => {

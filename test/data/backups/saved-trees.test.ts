@@ -82,13 +82,8 @@ async function saved(script: string) {
     parts,
     backup,
     scratch,
-    restore: (path: string | null = null) =>
-      restoreFolder(
-        parts,
-        backup,
-        { name: 'lib', snapshot: sha256, path, overwrites: false },
-        () => undefined,
-      ),
+    restore: (path: string | null = null, overwrites = false) =>
+      restoreFolder(parts, backup, { name: 'lib', snapshot: sha256, path, overwrites }, () => undefined),
     /** Moves the host folder or the data disk to what `mount` mounts at "disk". */
     moveTo: (place: keyof typeof places, mount: string) => {
       const above = join(dir.path, place);
@@ -191,6 +186,28 @@ test(
     expect(describeTree(into)).toEqual(describeTree(tree));
   },
 );
+
+test('--overwrite keeps the hard links of a file that is as saved', { timeout: 120_000 }, async () => {
+  const { tree, restore } = await saved(
+    'mkdir a b; echo film | tee a/{same,rotten}; ln a/* b; ln a/same a/too',
+  );
+  sh(tree, 'touch -r a/rotten b/time; echo FILM >a/rotten; touch -r b/time a/rotten');
+  expect(await restore('a', true)).toMatchObject({ failed: 0 });
+  expect(sh(tree, 'ls -A a; stat -c %h a/same a/rotten; cat a/rotten b/rotten')).toBe(
+    'rotten\nsame\ntoo\n3\n1\nfilm\nFILM\n',
+  );
+});
+
+test('a torn copy replaces no database, and fills a gap with a warning', { timeout: 120_000 }, async () => {
+  const { tree, backup, restore } = await saved('mkdir app; truncate -s 512 app/{here,gone}.db');
+  const unsettled = { count: 2, paths: ['app/here.db', 'app/gone.db'] };
+  Object.assign(backup, { snapshot: { mounts: [], restic: { unsettled } } });
+  sh(tree, 'rm app/gone.db; echo healthy >app/here.db');
+  const { warnings, ...result } = await restore('app', true);
+  expect(result).toMatchObject({ added: 1, failed: 1, skipped: [{ path: 'app/here.db', reason: 'torn' }] });
+  expect(warnings.join()).toContain('"app/gone.db" changed while this backup read it');
+  expect(sh(tree, 'cat app/here.db')).toBe('healthy\n');
+});
 
 test('databases and repositories return to a volume only as a whole', { timeout: 120_000 }, async () => {
   const { parts, backup, scratch } = await saved(

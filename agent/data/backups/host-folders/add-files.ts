@@ -4,7 +4,7 @@
  * next restore goes on with what is missing. restic never writes there itself, because it would follow a link that a dyno
  * puts in its way.
  */
-import { hash } from 'node:crypto';
+import { createHash, hash } from 'node:crypto';
 import { type BigIntStats, createReadStream } from 'node:fs';
 import {
   chown,
@@ -265,7 +265,9 @@ async function addFile(work: Work, folder: FileHandle, step: FileStep): Promise<
     } else if (entry.type === 'link') await draftLink(work, folder, entry);
     else for (const each of all) await draftFile(work, folder, step, each);
     await turn;
-    if (!(await takeNames(work, folder, step))) return;
+    const staysLinked =
+      replaces && twin === undefined && journals.length === 0 && (await isLinkedAsDraft(folder, entry));
+    if (!staysLinked && !(await takeNames(work, folder, step))) return;
   } finally {
     named.resolve();
     await removeDrafts();
@@ -273,6 +275,25 @@ async function addFile(work: Work, folder: FileHandle, step: FileStep): Promise<
   const { tally } = work.state;
   tally[replaces ? 'replaced' : 'added'] += all.length;
   if (twin === undefined) for (const { bytes } of all) tally.bytes += bytes;
+}
+
+/** Whether the present file has other names, and equals its draft. To replace it would only break those links. */
+async function isLinkedAsDraft(folder: FileHandle, entry: SavedEntry): Promise<boolean> {
+  const found = await entryAt(folder, entry.name);
+  if (found === null || found.nlink < 2n || !isAsSaved(found, entry)) return false;
+  if (mayBeDatabase(entry.bytes) && (await journalsAt(folder, entry.name)).length > 0) return false;
+  const describe = async (path: Buffer): Promise<string> => {
+    await using file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+    const [{ mode, uid, gid }, sum] = [await file.stat(), createHash('sha256')];
+    for await (const chunk of file.createReadStream({ autoClose: false, highWaterMark: CHUNK_BYTES }))
+      sum.update(chunk as Buffer);
+    return [mode, uid, gid, sum.digest('hex')].join();
+  };
+  const both = [pathIn(folder.fd, entry.name), draftOf(folder, entry.name)].map(describe);
+  return await Promise.all(both).then(
+    ([present, draft]) => present === draft,
+    () => false,
+  );
 }
 
 async function draftFile(work: Work, folder: FileHandle, step: FileStep, entry: SavedEntry): Promise<void> {

@@ -1,15 +1,9 @@
 /* Compares a snapshot with a host folder by names, so it reads one listing for each folder and no file. Paths are raw. */
 import { childPath } from '../../../../src/api/files/raw-path.ts';
-import {
-  databaseOf,
-  isSetting,
-  isVacant,
-  type WholeKind,
-  wholeKind,
-} from '../../../../src/lib/restores/files-together.ts';
+import { databaseOf, isSetting, isVacant, wholeKind } from '../../../../src/lib/restores/files-together.ts';
 import { DRAFT_PREFIX, MARK_PREFIX, type Step } from '../../../../src/data/backups/folder-batches.ts';
 import { chooseEntries, type Present, type Scope } from '../../../../src/api/files/folder-choices.ts';
-import { noteSkip, type Tally } from '../../../../src/api/files/restore-tally.ts';
+import { noteSkip, type SkipReason, type Tally } from '../../../../src/api/files/restore-tally.ts';
 import type { SavedEntry } from '../../../../src/lib/restores/saved-entry.ts';
 import { isWithin } from '../../../../src/lib/limits/mount-paths.ts';
 import { hasCode } from '../../../lib/files/system-calls.ts';
@@ -27,7 +21,7 @@ export type Planning = Scope & {
 };
 
 /** An existing folder that takes no old files. */
-type Closed = { readonly path: string; readonly kind: WholeKind; isReported: boolean };
+type Closed = { readonly path: string; readonly reason: SkipReason; isReported: boolean };
 type Folder = { readonly path: string; readonly entry: SavedEntry; readonly isNew: boolean };
 
 /** Yields the steps for a folder of the snapshot. Returns whether they cover all that is in it. */
@@ -43,10 +37,11 @@ export async function* planSteps(
   const names = new Set(saved.map(({ name }) => name));
   const kind = wholeKind(path, (name) => names.has(name)) ?? wholeKind(path, (name) => present.has(name));
   // Another backup may finish an ordinary folder.
-  const isUnfinished =
-    kind === null ? present.keys().some((name) => name.startsWith(MARK_PREFIX)) : present.has(plan.mark);
+  const hasMark = present.keys().some((name) => name.startsWith(MARK_PREFIX));
+  const isUnfinished = kind === null ? hasMark : present.has(plan.mark);
   const isTaken = kind !== null && !isUnfinished && !isVacant(present.keys());
-  const closed = around ?? (isTaken ? { path, kind, isReported: false } : null);
+  const closed: Closed | null =
+    around ?? (isTaken ? { path, reason: hasMark ? 'unfinished' : kind, isReported: false } : null);
   // A folder on the way to the only path gets just a part of its files.
   const isAsked = plan.path === null || isWithin(plan.path, path);
   const step = {
@@ -68,7 +63,7 @@ export async function* planSteps(
     if (choice.do === 'enter' && (isOpen || !choice.isNew))
       covered += Number(yield* planSteps(plan, choice, closed));
     else if (closed !== null && !isNamedSetting) {
-      if (!closed.isReported) noteSkip(plan.tally, closed.path, closed.kind);
+      if (!closed.isReported) noteSkip(plan.tally, closed.path, closed.reason);
       closed.isReported = true;
     } else if (choice.do === 'skip') noteSkip(plan.tally, choice.path, choice.reason);
     else if (choice.do === 'add') {

@@ -21,6 +21,7 @@ import {
   failedCount,
   newTally,
   noteSkip,
+  type SkipReason,
   type Tally,
   warningsOf,
 } from '../../../../src/api/files/restore-tally.ts';
@@ -77,9 +78,13 @@ export async function restoreFolder(
   const seen = await seeMounts(folder, expected);
   const bare = [...new Set([...bareMountPoints(expected, seen), ...folder.unmounted])];
   const disks = seen.filter(({ kind }) => kind !== null);
-  const leftOut = new Map(bare.map((each) => [rawOf(each), 'unmounted'] as const));
-  const scope: Scope = { path: path === null ? null : rawOf(path), overwrites, leftOut };
-  const torn = await tornDatabases(folder, backup, scope);
+  const only = path === null ? null : rawOf(path);
+  const torn = await tornDatabases(folder, backup, only);
+  const leftOut = new Map<string, SkipReason>([
+    ...bare.map((each) => [rawOf(each), 'unmounted'] as const),
+    ...torn.present.map((each) => [each, 'torn'] as const),
+  ]);
+  const scope: Scope = { path: only, overwrites, leftOut };
   const tally = await whileMounted(parts, folder, (lost) => {
     const closing = AbortSignal.any([parts.closing, lost]);
     return restore({ parts: { ...parts, closing }, backup, folder, disks }, scope, report);
@@ -87,9 +92,9 @@ export async function restoreFolder(
   const { added, replaced, bytes, skipped, unowned } = tally;
   const warnings = [
     ...warningsOf(tally),
-    ...torn.map(
+    ...torn.missing.map(
       (each) =>
-        `The database "${visibleText(each)}" changed while this backup read it. If it is damaged, restore it from an older backup with --path and --overwrite`,
+        `The database "${visibleText(shownOf(each))}" changed while this backup read it. If it is damaged, restore it from an older backup with --path and --overwrite`,
     ),
   ];
   const first = bare.find((each) =>
@@ -106,18 +111,17 @@ export async function restoreFolder(
   return { added, replaced, bytes, skipped, failed: failedCount(tally), warnings };
 }
 
-/** Those that the restore will write. */
+/** Such a copy is better than no database, but replaces none. Paths are raw. */
 async function tornDatabases(
   { calls, root }: ReachedFolder,
   { snapshot }: FolderBackup,
-  { path, overwrites }: Scope,
-): Promise<readonly string[]> {
+  only: string | null,
+): Promise<Record<'present' | 'missing', readonly string[]>> {
   // Before format 24, which lists mounts, these were files that had vanished.
-  if (snapshot.mounts === undefined) return [];
-  const torn = (snapshot.restic?.unsettled?.paths ?? []).map(rawOf);
-  const named = torn.filter((each) => path === null || isWithin(path, each));
-  const staying = overwrites ? [] : await calls.lookUp(root, named);
-  return named.filter((each) => !staying.some(({ name }) => name === each)).map(shownOf);
+  const listed = snapshot.mounts === undefined ? [] : (snapshot.restic?.unsettled?.paths ?? []);
+  const torn = listed.map(rawOf).filter((each) => only === null || isWithin(only, each));
+  const present = (await calls.lookUp(root, torn)).map(({ name }) => name);
+  return { present, missing: torn.filter((each) => !present.includes(each)) };
 }
 
 async function restore(job: Job, scope: Scope, report: Report): Promise<Tally> {
