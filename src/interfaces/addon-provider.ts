@@ -77,6 +77,8 @@ export type Load = {
   readonly isOwnDump: boolean;
   /** Runs once the dump is accepted, unless the database is empty. If it fails, nothing changes. */
   readonly beforeChange?: (() => Promise<void>) | undefined;
+  /** Runs if the load has failed and is known to have changed nothing. Must not reject. */
+  readonly afterRollback?: () => Promise<void>;
 };
 
 export const OWN_DUMP: Load = { resets: true, isOwnDump: true };

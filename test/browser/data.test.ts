@@ -171,6 +171,8 @@ test('asks about the tables that a dump lacks, and undoes its load', { tags: ['p
   await ui.fillIn({ 'Tables that the dump lacks': 'Drop them' });
   await ui.button('Load').click();
   await ui.sees("has the dump's data", 'dialog[open]');
+  await ui.sees('"public.dogs"', 'dialog[open]');
+  await ui.sees('To undo the restore', 'dialog[open]');
   expect(await tables()).toEqual(['public.cats']);
   await ui.page.reload();
   await ui.page

@@ -114,9 +114,10 @@ test('a restore drops newer tables, and the trash undoes it', async () => {
   await birch.json(['pg:backups:download', '-a', APP, '-o', file]);
   await query(url, 'CREATE TABLE days AS SELECT 1 AS n');
   const restore = ['pg:backups:restore', file, '-a', APP, '--confirm', APP];
-  await birch.json(restore);
+  const { stderr } = await birch.tryKith(restore);
   await expect(query(url, 'TABLE days')).rejects.toThrow('does not exist');
   const [{ id } = { id: '' }, ...older] = await trash();
+  expect(stderr).toMatch(new RegExp(`Dropped.*"public.days".*kith backups:restore ${id}`, 's'));
   await cluster.peer('cedar').kith(['backups:restore', id, '--no-trash', '--confirm', APP]);
   expect(await query(url, 'TABLE days')).toEqual([{ n: 1 }]);
   await birch.kith(['backups:destroy', id, '--confirm', id]);
@@ -124,6 +125,10 @@ test('a restore drops newer tables, and the trash undoes it', async () => {
 
   writeFileSync(file, execFileSync('pg_dump', ['--format=custom', '--table=days', url]));
   expect((await birch.tryKith(restore)).stderr).toMatch(/"public.visits".*--keep-others/s);
+  await query(url, 'CREATE TABLE weeks (day days)');
+  expect((await birch.tryKith([...restore, '--keep-others'])).stderr).toContain('column day of table weeks');
+  expect(await trash()).toEqual(older);
+  await query(url, 'DROP TABLE weeks');
   // The app may not read this table, so its dump fails.
   await query(url, 'DELETE FROM days; REVOKE SELECT ON visits FROM CURRENT_USER');
   expect((await birch.tryKith([...restore, '--keep-others'])).stderr).toContain('--no-trash');

@@ -94,9 +94,8 @@ test('backs up a database to a directory, keeps the newest, and restores it', SL
   expect(readdirSync(nas).toSorted()).toEqual(['.kith-backups', file, 'kith-other.dump.age']);
   await visit();
   await ash.kith(['pg:psql', '-a', APP, '-c', 'CREATE EXTENSION citext; CREATE VIEW later AS TABLE visits']);
-  expect(await refusal(ash, ['backups:restore', id, '--keep-others', '--confirm', APP])).toContain(
-    'Add --reset',
-  );
+  await ash.kith(['backups:restore', id, '--keep-others', '--confirm', APP]);
+  await ash.kith(['pg:psql', '-a', APP, '-c', 'TABLE later']);
   await ash.kith(['backups:restore', id, '--confirm', APP]);
   expect(await visit()).toBe(saved + 1);
 

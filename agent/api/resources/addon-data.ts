@@ -16,7 +16,7 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { withUpload } from '../read-upload.ts';
 import { mustAddon, mustBeAllowedAddon, seenAddon, shown } from './addons.ts';
-import { trashReplaced } from './trash-replaced.ts';
+import { withTrash } from './trash-replaced.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import type { Warned } from '../../../src/api/data/volume.ts';
 import { inView } from './in-view.ts';
@@ -140,10 +140,11 @@ async function restore(request: ApiRequest, always: true | null): Promise<Reply<
   const { reset = null, trash } = parseParams(loadQuery, request.query());
   using watch = api.openStreams.watch(request.grant('operate', addon.app));
   const signal = request.signal(watch.signal);
-  const beforeChange = trash ? () => trashReplaced(request, addon, signal) : undefined;
-  const how = { resets: always ?? reset, isOwnDump: false, beforeChange };
+  const how = { resets: always ?? reset, isOwnDump: false };
   const load = (body: Readable): Promise<readonly string[]> =>
-    api.addons.restore(addon, untimed(request, body), signal, how).finally(() => body.destroy());
+    withTrash(request, { addon, trash, signal }, (hooks) =>
+      api.addons.restore(addon, untimed(request, body), signal, { ...how, ...hooks }),
+    ).finally(() => body.destroy());
   const warnings = await withUpload(request, watch.signal, load, SILENCE_MS);
   return ok({ ...shown(request, addon), ...(warnings.length > 0 && { warnings }) });
 }

@@ -20,7 +20,7 @@ import { type ApiRequest, ok } from '../api.ts';
 import { downloadOnceReadable } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { trashReplaced } from './trash-replaced.ts';
+import { withTrash } from './trash-replaced.ts';
 import { ownAddon } from './addon-data.ts';
 import { mustBePostgresql, seesBackupsOf } from './backup-schedules.ts';
 import { lastHeir } from '../../../src/ledger/apps/trash/heirs.ts';
@@ -60,12 +60,9 @@ export async function restoreCopy(
     const addon = mustBePostgresql(request, app, place.name);
     if ('addon' in copy && copy.addon.service !== ownAddon(request, 'operate', addon).service)
       throw unsuitableCopy(view, copy, 'Cannot load it into PostgreSQL');
-    const beforeChange = trash ? () => trashReplaced(request, addon, api.closing) : undefined;
-    const warnings = await api.backups.restoreDatabase(copy, addon, {
-      resets: reset,
-      isOwnDump: true,
-      beforeChange,
-    });
+    const warnings = await withTrash(request, { addon, trash, signal: api.closing }, (hooks) =>
+      api.backups.restoreDatabase(copy, addon, { resets: reset, isOwnDump: true, ...hooks }),
+    );
     const lost = lostSource(view, addon);
     if (lost !== null)
       await request.command({ type: 'addon.discard', app: lost.app, addon: lost.id, isReplaced: true });

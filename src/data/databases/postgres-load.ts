@@ -3,6 +3,7 @@
  * in the dump's own transaction, whether `pg_restore` loads the archive or turns it into a script.
  */
 import { readable, type DumpEntry, type EditEntry, type NewEntry } from './postgres-archive.ts';
+import { planDependents } from './postgres-dependents.ts';
 import { assignment, literal, NAME, settingsOf, unquoted, type Setting } from './postgres-settings.ts';
 
 export type LoadTarget = {
@@ -84,10 +85,11 @@ export function planLoad(
       warnings.push(readable(`Left out the setting ${setting.name} of the role "${setting.role}"`));
   // Functions in indexes, checks and materialized views often name objects without their schema.
   const path = [...settings, ...ofLogins].findLast(({ name }) => name === 'search_path');
-  const first = `${target.resets ? RESET : KEEP}${path === undefined ? 'SET search_path = public' : assignment(path)};\n`;
+  const kept = target.resets ? null : planDependents(entries);
+  const first = `${target.resets ? RESET : KEEP}${kept?.detach ?? ''}${path === undefined ? 'SET search_path = public' : assignment(path)};\n`;
   const last = [
     'SET client_min_messages = error;\n',
-    target.resets ? '' : MUST_HAVE_KEPT,
+    kept === null ? '' : MUST_HAVE_KEPT + kept.refresh,
     ANALYZE,
     alter('DATABASE', settings, target),
     alter('ROLE CURRENT_USER IN DATABASE', ofOwner, target),
@@ -95,9 +97,10 @@ export function planLoad(
   ];
   return {
     edit: (entry) => changed.get(entry) ?? null,
-    // `pg_restore` runs the first type before any drop, and the second in its last pass.
+    // `pg_restore` runs the first type before any drop, and the last in its last pass.
     added: [
       { type: 'SEARCHPATH', create: first },
+      { type: 'DEPENDENTS', create: kept?.attach ?? '' },
       { type: 'MATERIALIZED VIEW DATA', create: last.join('') },
     ],
     settings,

@@ -4,6 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { addressHere } from '../../../agent/data/databases/address-here.ts';
 import { Postgresql } from '../../../agent/data/databases/postgres/postgresql.ts';
 import type { AddonId } from '../../../src/ids.ts';
+import type { Load } from '../../../src/interfaces/addon-provider.ts';
 import { query } from './postgres-process.ts';
 
 /** Never aborts: the test timeouts are enough. */
@@ -34,6 +35,8 @@ export async function postgresAddon(server: string) {
     dump: async () => buffer(await provider.dump(config, signal)),
     restore: (dump: Buffer, resets: boolean | null = false, beforeChange?: () => Promise<void>) =>
       provider.restore(config, Readable.from([dump]), signal, { resets, isOwnDump: false, beforeChange }),
+    load: (dump: AsyncIterable<Uint8Array>, how: Partial<Load>) =>
+      provider.restore(config, dump, signal, { resets: false, isOwnDump: false, ...how }),
     count: () => provider.count(config, signal),
     refill: (dump: Buffer) => provider.refill({ config }, Readable.from([dump]), signal),
     changePlan: async (plan: string) => (await provider.changePlan({ uuid, plan }, signal)).message,

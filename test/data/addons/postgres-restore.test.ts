@@ -197,7 +197,9 @@ test("Kith's dump gives exactly its database, in place and in another add-on", a
   await addon.sql(`CREATE TABLE later (); CREATE VIEW newer AS TABLE notes; SELECT lo_create(78);
     ALTER DATABASE ${new URL(addon.url).pathname.slice(1)} SET work_mem = '9MB'`);
   for (const target of [addon, await postgresAddon(server.url)]) {
-    expect(await target.restore(archive, null)).toEqual([]);
+    expect(await target.restore(archive, null)).toEqual(
+      target === addon ? [expect.stringContaining('"public.later"')] : [],
+    );
     expect(await target.sql(state)).toEqual(saved);
     expect(await target.count()).toMatchObject({ 'public.notes': 3 });
     expect(await target.asAdmin("SELECT reltuples FROM pg_class WHERE relname = 'notes'")).toEqual([
@@ -227,7 +229,7 @@ test('asks before it drops the tables that a foreign file lacks, and saves the d
   expect(await addon.sql('TABLE cats')).toEqual([]);
   await addon.restore(cats, false);
   expect(await addon.sql(`SELECT (${TABLES}), n FROM cats`)).toEqual([{ names: 'cats dogs', n: 1 }]);
-  await addon.restore(cats, true);
+  expect(await addon.restore(cats, true)).toEqual(['Dropped the tables that the dump lacks: "public.dogs"']);
   await addon.restore(cats, null);
   expect(await addon.sql(TABLES)).toEqual([{ names: 'cats' }]);
   await (await postgresAddon(server.url)).restore(cats, null, full);
@@ -242,8 +244,90 @@ test('does not drop a newer partition that it was told to keep', async () => {
   await addon.sql('CREATE TABLE two PARTITION OF days FOR VALUES IN (2)');
   await expect(addon.restore(archive, false)).rejects.toMatchObject({
     message: expect.stringContaining('public.two'),
-    hint: expect.stringContaining('--reset'),
+    hint: expect.stringContaining('new add-on'),
   });
+});
+
+test('loads one table, and keeps the keys, views, policies and publications that depend on it', async () => {
+  const addon = await postgresAddon(server.url);
+  await addon.sql(`CREATE TABLE "Usérs" (id serial PRIMARY KEY, name varchar(9) COLLATE "C"); INSERT INTO "Usérs" VALUES (1, 'ann');
+    CREATE TABLE posts (u int REFERENCES "Usérs" ON DELETE CASCADE DEFERRABLE) PARTITION BY LIST (u);
+    CREATE TABLE rest PARTITION OF posts DEFAULT; INSERT INTO posts VALUES (1); COMMENT ON CONSTRAINT posts_u_fkey ON posts IS 'it''s';
+    CREATE VIEW names WITH (security_barrier) AS SELECT id, name FROM "Usérs" GROUP BY id; GRANT SELECT ON names TO PUBLIC;
+    CREATE VIEW above AS TABLE names; CREATE MATERIALIZED VIEW m AS TABLE "Usérs"; CREATE UNIQUE INDEX ON m (id);
+    GRANT SELECT ON m TO PUBLIC; COMMENT ON COLUMN m.id IS '100%'; CREATE MATERIALIZED VIEW mm AS TABLE m; CREATE VIEW top AS TABLE mm;
+    ALTER TABLE posts ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY; CREATE POLICY p ON posts USING (u IN (SELECT id FROM "Usérs"));
+    CREATE PUBLICATION feed FOR TABLE "Usérs" (id) WHERE (id > 0); CREATE PUBLICATION whole FOR TABLE "Usérs"`);
+  const asAdmin = new URL(new URL(addon.url).pathname, server.url).href;
+  const everything = () =>
+    execFileSync('pg_dump', [asAdmin], { encoding: 'utf8' }).replaceAll(/^\\(un)?restrict .*/gm, '');
+  const [saved, users] = [everything(), pgDump(addon.url, '--table="Usérs"')];
+  await addon.sql(`UPDATE "Usérs" SET name = 'bob'`);
+  expect(await addon.restore(users, false)).toEqual([]);
+  expect(everything()).toBe(saved);
+  expect(await addon.sql('SELECT above.name, top.id, u FROM above, top, posts')).toEqual([
+    { name: 'ann', id: 1, u: 1 },
+  ]);
+});
+
+test("keeps a newer table's trigger and key when it loads a whole database", async () => {
+  const addon = await postgresAddon(server.url);
+  await addon.sql(`CREATE TABLE users (id int PRIMARY KEY, boss int);
+    CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'`);
+  const archive = await addon.dump();
+  await addon.sql(`ALTER TABLE users ADD FOREIGN KEY (boss) REFERENCES users; CREATE TABLE comments (u int REFERENCES users);
+    CREATE TRIGGER t BEFORE INSERT ON comments FOR EACH ROW EXECUTE FUNCTION touch(); ALTER TABLE comments DISABLE TRIGGER t`);
+  await addon.restore(archive, false);
+  expect(
+    await addon.sql(
+      "SELECT conname, tgenabled FROM pg_constraint, pg_trigger WHERE contype = 'f' AND tgname = 't'",
+    ),
+  ).toEqual([{ conname: 'comments_u_fkey', tgenabled: 'D' }]);
+});
+
+test('changes nothing if it cannot keep an object, and gives a next step that loses no data', async () => {
+  const addon = await postgresAddon(server.url);
+  await addon.sql(`CREATE TABLE users (id int PRIMARY KEY); CREATE TABLE posts (u int REFERENCES users);
+    INSERT INTO users VALUES (1); INSERT INTO posts VALUES (1)`);
+  const [users, posts] = [pgDump(addon.url, '--table=users'), pgDump(addon.url, '--table=posts')];
+  let rollbacks = 0;
+  const afterRollback = async () => void (rollbacks += 1);
+  const refuses = async (file: Buffer, message: RegExp, hint: string) =>
+    expect(addon.load(Readable.from([file]), { afterRollback })).rejects.toMatchObject({
+      message: expect.stringMatching(message),
+      hint: expect.stringContaining(hint),
+    });
+  await refuses(pgDump(addon.url, '--data-only', '--table=users'), /users_pkey/, '--data-only');
+  await addon.sql('DELETE FROM posts; UPDATE users SET id = 2; INSERT INTO posts VALUES (2)');
+  await refuses(
+    users,
+    /^Cannot keep the foreign key posts_u_fkey on public.posts: Key \(u\)=\(2\)/,
+    'both tables',
+  );
+  await refuses(posts, /posts_u_fkey/, 'both tables');
+  await addon.sql(
+    'DELETE FROM posts; ALTER TABLE users ADD age int; CREATE VIEW ages AS SELECT age FROM users',
+  );
+  await refuses(users, /^Cannot keep the view public.ages: column .*age.* does not exist$/, 'new add-on');
+  await addon.sql("CREATE FUNCTION everyone() RETURNS SETOF users LANGUAGE sql AS 'TABLE users'");
+  await refuses(
+    users,
+    /^Cannot drop table users.*function everyone\(\) depends on type users$/s,
+    'new add-on',
+  );
+  expect(await addon.sql('SELECT id FROM users, ages')).toEqual([{ id: 2 }]);
+  expect(rollbacks).toBe(5);
+});
+
+test('does not report a rollback if the connection is lost', async () => {
+  const addon = await postgresAddon(server.url);
+  const { contents } = await openDump(Readable.from([await addon.dump()]));
+  const create = 'SET ROLE NONE; SELECT pg_terminate_backend(pg_backend_pid());';
+  const archive = contents?.edited((entry) => entry, [{ type: 'NOTE', create }]);
+  const afterRollback = () => Promise.reject(new Error('Rolled back'));
+  await expect(addon.load(Readable.from([archive]), { afterRollback })).rejects.toThrow(
+    'terminating connection',
+  );
 });
 
 test("every kind of load brings a foreign dump's settings, and leaves out what needs other roles", async () => {

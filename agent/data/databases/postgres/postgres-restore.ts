@@ -13,7 +13,7 @@ import { joined } from '../../../../src/lib/collections/peek.ts';
 import { readable, type DumpEntry, type EditEntry } from '../../../../src/data/databases/postgres-archive.ts';
 import { isMarkedAsOwn, openDump, SCRIPT_START } from '../../../../src/data/databases/postgres-contents.ts';
 import { planLoad } from '../../../../src/data/databases/postgres-load.ts';
-import { withLoadHint } from '../../../../src/data/databases/postgres-load-hint.ts';
+import { isRolledBack, withLoadHint } from '../../../../src/data/databases/postgres-load-hint.ts';
 import { assignment, type Setting } from '../../../../src/data/databases/postgres-settings.ts';
 import type { Load } from '../../../../src/interfaces/addon-provider.ts';
 import { planExtensions, type ServerExtension } from '../../../../src/data/databases/postgres-extensions.ts';
@@ -57,9 +57,9 @@ const SETTING_NAMES = `SELECT lower(split_part(unnest(setconfig), '=', 1)) AS na
   WHERE setrole = 0 AND setdatabase = (SELECT oid FROM pg_database WHERE datname = current_database())`;
 /** The usual prefix of an app's own settings. Any other might configure a library of the server. */
 const APP_SETTING = /^app\./;
-const TABLES_SHOWN = 5;
+const TABLES_SHOWN = 50;
 
-/** @returns what the load has left out */
+/** @returns what the load has dropped or left out */
 export async function restoreAddon(
   restore: Restore,
   dump: AsyncIterable<Uint8Array>,
@@ -109,13 +109,17 @@ export async function restoreAddon(
     await superuser.inside(database, signal, (client) => makeCreator(client, creator, extensions.delegated));
   }
   const run = (start: Buffer, drops: 'listed' | 'all' | 'none'): Promise<void> =>
-    restoreDatabase(place, joined(start, tail), signal, resets ? drops : 'listed').catch((error: unknown) => {
-      throw withLoadHint(error, resets);
-    });
+    restoreDatabase(place, joined(start, tail), signal, resets ? drops : 'listed').catch(
+      async (error: unknown) => {
+        // A script may have a COMMIT of its own.
+        if (!isScript && isRolledBack(error)) await restore.afterRollback?.();
+        throw withLoadHint(error, resets, entries);
+      },
+    );
   // An import's script has the plan already, and an unknown format cannot take it.
   if (contents === null || isScript) {
     await run(contents?.edited(extensions.edit) ?? head, 'all');
-    return [];
+    return droppedTables(asApp, survey.tables, signal);
   }
   const plan = planLoad(entries, { ...survey, resets, isOwn, database });
   const edit: EditEntry = (entry) => {
@@ -126,6 +130,7 @@ export async function restoreAddon(
   const lacking = await finishSettings(restore, superuser, plan.settings, signal);
   const hidden = superuser === null ? await findHiddenTable(place.url, signal) : undefined;
   return [
+    ...(await droppedTables(asApp, survey.tables, signal)),
     ...plan.warnings,
     ...(hidden === undefined
       ? []
@@ -140,13 +145,29 @@ function mustLackNoTable(entries: readonly DumpEntry[], tables: readonly string[
   const names = new Set(dumped.map(({ schema, name }) => readable(`${schema}.${name}`)));
   const others = tables.filter((table) => !names.has(table));
   if (others.length === 0) return;
-  const shown = others.slice(0, TABLES_SHOWN).map((table) => JSON.stringify(table));
-  const more = others.length > TABLES_SHOWN ? ` and ${others.length - TABLES_SHOWN} more` : '';
   throw new PlatformError(
     'confirmation_required',
-    `The database has tables that the dump lacks: ${shown.join(', ')}${more}`,
-    { hint: 'Nothing was changed. Add --reset to drop them, or --keep-others to keep them' },
+    `The database has tables that the dump lacks: ${listed(others)}`,
+    { hint: 'Nothing was changed. Add --keep-others to keep them, or --reset to drop them' },
   );
+}
+
+/** Never fails, because the load is committed. */
+async function droppedTables(
+  asApp: PostgresServer,
+  before: readonly string[],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  if (before.length === 0) return [];
+  const after = await asApp.with(signal, (client) => client.query<Survey>(SURVEY)).catch(() => null);
+  const left = new Set(after?.rows[0]?.tables ?? before);
+  const dropped = before.filter((table) => !left.has(table));
+  return dropped.length === 0 ? [] : [`Dropped the tables that the dump lacks: ${listed(dropped)}`];
+}
+
+function listed(tables: readonly string[]): string {
+  const shown = tables.slice(0, TABLES_SHOWN).map((table) => JSON.stringify(table));
+  return `${shown.join(', ')}${tables.length > TABLES_SHOWN ? ` and ${tables.length - TABLES_SHOWN} more` : ''}`;
 }
 
 /**
