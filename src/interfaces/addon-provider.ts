@@ -75,7 +75,7 @@ export type Load = {
   readonly resets: boolean | null;
   /** Kith made and kept the dump, so it may name any extension or setting. Never set it for an upload. */
   readonly isOwnDump: boolean;
-  /** Runs once the dump is accepted, unless the database is empty. If it fails, nothing changes. */
+  /** Runs once the dump is accepted and writers are held, unless the database is empty. If it fails, nothing changes. */
   readonly beforeChange?: (() => Promise<void>) | undefined;
   /** Runs if the load has failed and is known to have changed nothing. Must not reject. */
   readonly afterRollback?: () => Promise<void>;

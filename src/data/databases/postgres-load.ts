@@ -16,6 +16,8 @@ export type LoadTarget = {
   readonly roles: readonly string[];
   /** The database's name, with which the names of its logins begin. */
   readonly database: string;
+  /** SQL that precedes all other. */
+  readonly first?: string;
 };
 
 export type LoadPlan = {
@@ -99,7 +101,7 @@ export function planLoad(
     edit: (entry) => changed.get(entry) ?? null,
     // `pg_restore` runs the first type before any drop, and the last in its last pass.
     added: [
-      { type: 'SEARCHPATH', create: first },
+      { type: 'SEARCHPATH', create: (target.first ?? '') + first },
       { type: 'DEPENDENTS', create: kept?.attach ?? '' },
       { type: 'MATERIALIZED VIEW DATA', create: last.join('') },
     ],

@@ -235,6 +235,56 @@ test('asks before it drops the tables that a foreign file lacks, and saves the d
   await (await postgresAddon(server.url)).restore(cats, null, full);
 });
 
+test.each(['reset', 'keep', 'import'])(
+  'loses no row that an app commits during a load (%s)',
+  async (kind) => {
+    const addon = await postgresAddon(server.url);
+    await addon.sql('CREATE TABLE orders (n int); CREATE TABLE users ()');
+    const archive = await addon.dump();
+    const committed: number[] = [];
+    const state = { next: 0, isOver: false, saved: '' };
+    const apps = ['', 'TABLE orders;', 'TABLE orders;', 'TABLE users;'].map(async (read) => {
+      const app = new Client(addon.url);
+      await app.connect();
+      while (!state.isOver) {
+        const n = state.next++;
+        await app.query(`${read} INSERT INTO orders VALUES (${n})`).then(
+          () => committed.push(n),
+          () => null,
+        );
+      }
+      await app.end();
+    });
+    const save = async () => {
+      // A migration that waits for the load must not block the dump.
+      const migration = addon.sql('ALTER TABLE users ADD name text').catch(() => null);
+      const input = await addon.dump();
+      state.saved = execFileSync('pg_restore', ['--data-only', '--file=-'], { input, encoding: 'utf8' });
+      await migration;
+    };
+    await addon
+      .restore(kind === 'import' ? await asImport(archive) : archive, kind !== 'keep', save)
+      .finally(() => (state.isOver = true));
+    await Promise.all(apps);
+    const live = (await addon.sql('TABLE orders')).map(({ n }) => n);
+    const found = new Set([...live, ...state.saved.split('\n').map((line) => Number.parseInt(line))]);
+    expect(committed.length).toBeGreaterThan(live.length);
+    expect(committed.filter((n) => !found.has(n))).toEqual([]);
+  },
+);
+
+test('rolls back if the session that guards the dump for the trash ends', async () => {
+  const addon = await postgresAddon(server.url);
+  await addon.sql('CREATE TABLE cats (n int)');
+  const archive = await addon.dump();
+  await addon.sql('INSERT INTO cats VALUES (1)');
+  const end = `SELECT pg_terminate_backend(pid) FROM pg_locks WHERE locktype = 'advisory' AND objid = 1 AND granted`;
+  await expect(addon.restore(archive, true, async () => void (await addon.asAdmin(end)))).rejects.toThrow(
+    'not saved',
+  );
+  expect(await addon.sql('TABLE cats')).toEqual([{ n: 1 }]);
+});
+
 test('does not drop a newer partition that it was told to keep', async () => {
   const addon = await postgresAddon(server.url);
   await addon.sql(`CREATE TABLE days (n int PRIMARY KEY) PARTITION BY LIST (n);

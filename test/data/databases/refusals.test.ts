@@ -59,13 +59,6 @@ test('a dump runs as the app in one transaction, and keeps objects that it lacks
   expect(ran.args).not.toContain('DROP OWNED');
 });
 
-test('nothing runs if the present data cannot be saved', async () => {
-  const { restore, ran, creator } = recordingServer();
-  const beforeChange = () => Promise.reject(new Error('No room'));
-  await expect(restore('vector', { beforeChange })).rejects.toThrow('No room');
-  expect([ran.args, creator()]).toEqual(['', undefined]);
-});
-
 test("a script cannot use psql's commands, and stops at its first error", async () => {
   const { restore, ran } = recordingServer();
   await restore('vector', { resets: true });

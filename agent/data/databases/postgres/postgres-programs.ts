@@ -35,7 +35,7 @@ const PSQL = [
 ];
 const CLEAN = ['--clean', '--if-exists'];
 /** Opens the transaction that the script from `pg_restore` commits. */
-const RESET_FIRST = `--command=BEGIN; ${RESET}`;
+const resetAfter = (first: string): string => `--command=BEGIN; ${first}${RESET}`;
 /** The first bytes of a `pg_dump` archive. */
 const MAGIC = 'PGDMP';
 const HEAD_BYTES = 8;
@@ -81,18 +81,20 @@ export async function dumpDatabase(
 /**
  * Runs a dump in one transaction, so a failed or interrupted restore changes nothing.
  * @param drops `listed`: the objects that the dump has. `all`: everything. `none`: the dump's own SQL does that
+ * @param first SQL that runs before `all` is dropped
  */
 export async function restoreDatabase(
   { url, dyno = null, folder }: PostgresPlace,
   dump: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
   drops: 'listed' | 'all' | 'none' = 'listed',
+  first: string = '',
 ): Promise<void> {
   const major = await majorAt(url, signal);
   const { head, tail } = await peek(dump, HEAD_BYTES);
   const whole = joined(head, tail);
   if (drops === 'all' && head.toString('latin1').startsWith(SCRIPT_START))
-    return runScript({ url, dyno }, whole, signal);
+    return runScript({ url, dyno }, whole, first, signal);
   const reader = readerOf(head);
   const tools =
     dyno !== null && reader <= major ? { ...dyno, major } : await toolsFor(Math.max(major, reader), folder);
@@ -106,7 +108,7 @@ export async function restoreDatabase(
   // A script can follow a reset, and can lose the settings that an older server rejects. It ends with COMMIT, so a
   // truncated one changes nothing.
   using writer = await startTool(tools, ['pg_restore', [...args, '--file=-'], {}], signal, isBusy);
-  const psql = drops === 'all' ? [RESET_FIRST, ...PSQL] : PSQL;
+  const psql = drops === 'all' ? [resetAfter(first), ...PSQL] : PSQL;
   using runner = await startTool(tools, ['psql', psql, env], signal, isBusy);
   await Promise.all([writer.take(whole), runner.consume(withoutUnknown(writer.output()))]);
 }
@@ -115,10 +117,11 @@ export async function restoreDatabase(
 async function runScript(
   { url, dyno }: PostgresPlace,
   script: AsyncIterable<Uint8Array>,
+  first: string,
   signal: AbortSignal,
 ): Promise<void> {
   const { env, isBusy } = watchedSession(url, signal);
-  using psql = await startTool(dyno ?? ON_PATH, ['psql', [RESET_FIRST, ...PSQL], env], signal, isBusy);
+  using psql = await startTool(dyno ?? ON_PATH, ['psql', [resetAfter(first), ...PSQL], env], signal, isBusy);
   await psql.consume(joined(Buffer.from(`\\restrict ${randomBytes(32).toString('hex')}\n`), script));
 }
 

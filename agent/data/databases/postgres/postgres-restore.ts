@@ -5,13 +5,14 @@
  * that exists only during the restore and accepts only the planned names. The restore therefore stays one transaction,
  * and works on servers without pgextwlist.
  */
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomInt } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Client } from 'pg';
 import { joined } from '../../../../src/lib/collections/peek.ts';
 import { readable, type DumpEntry, type EditEntry } from '../../../../src/data/databases/postgres-archive.ts';
 import { isMarkedAsOwn, openDump, SCRIPT_START } from '../../../../src/data/databases/postgres-contents.ts';
+import { planHold } from '../../../../src/data/databases/postgres-hold.ts';
 import { planLoad } from '../../../../src/data/databases/postgres-load.ts';
 import { isRolledBack, withLoadHint } from '../../../../src/data/databases/postgres-load-hint.ts';
 import { assignment, type Setting } from '../../../../src/data/databases/postgres-settings.ts';
@@ -20,6 +21,7 @@ import { planExtensions, type ServerExtension } from '../../../../src/data/datab
 import { localeOfDump } from '../../../../src/data/databases/postgres-locale.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { adoptLocale, ANY_OBJECT } from './postgres-databases.ts';
+import { guardLoad } from './postgres-guard.ts';
 import { restoreDatabase, type PostgresPlace } from './postgres-programs.ts';
 import { findHiddenTable, PostgresServer } from './postgres-server.ts';
 
@@ -98,7 +100,11 @@ export async function restoreAddon(
   // The app cannot change pg_catalog, and dumps leave it out.
   const creator = `pg_catalog.kith_create_extension_${randomBytes(8).toString('hex')}`;
   const extensions = planExtensions(entries, survey.extensions, { creator: superuser && creator, isOwnDump });
-  if (!survey.isEmpty) await restore.beforeChange?.();
+  const save = survey.isEmpty ? undefined : restore.beforeChange;
+  // Only a reset can precede an archive of an unknown format.
+  const hold =
+    save && (resets || contents !== null) ? planHold(randomInt(2 ** 31), resets ? null : entries) : null;
+  if (hold === null) await save?.();
   if (superuser !== null && extensions.delegated.length > 0) {
     const drop = (client: Client) => client.query(`DROP FUNCTION IF EXISTS ${creator}`);
     // A function that stays behind allows only what repeating this restore would.
@@ -108,20 +114,26 @@ export async function restoreAddon(
     );
     await superuser.inside(database, signal, (client) => makeCreator(client, creator, extensions.delegated));
   }
-  const run = (start: Buffer, drops: 'listed' | 'all' | 'none'): Promise<void> =>
-    restoreDatabase(place, joined(start, tail), signal, resets ? drops : 'listed').catch(
+  const load = (start: Buffer, drops: 'listed' | 'all' | 'none'): Promise<void> =>
+    restoreDatabase(place, joined(start, tail), signal, resets ? drops : 'listed', hold?.first).catch(
       async (error: unknown) => {
         // A script may have a COMMIT of its own.
         if (!isScript && isRolledBack(error)) await restore.afterRollback?.();
         throw withLoadHint(error, resets, entries);
       },
     );
+  // The administrator takes none of the app's connections.
+  const guard = admin !== null && isSuper !== undefined ? admin : asApp;
+  const run: typeof load = (...how) =>
+    hold && save
+      ? guardLoad({ server: guard, database, hold, save, load: () => load(...how) }, signal)
+      : load(...how);
   // An import's script has the plan already, and an unknown format cannot take it.
   if (contents === null || isScript) {
     await run(contents?.edited(extensions.edit) ?? head, 'all');
     return droppedTables(asApp, survey.tables, signal);
   }
-  const plan = planLoad(entries, { ...survey, resets, isOwn, database });
+  const plan = planLoad(entries, { ...survey, resets, isOwn, first: hold?.first ?? '', database });
   const edit: EditEntry = (entry) => {
     const sql = plan.edit(entry);
     return sql && extensions.edit({ ...entry, ...sql });

@@ -132,7 +132,7 @@ export async function majorAt(url: URL, signal: AbortSignal): Promise<number> {
   }
 }
 
-/** Whether the session with this `application_name` runs a statement, and waits for neither a lock nor its client. */
+/** Whether the session with this `application_name` runs a statement, and waits for neither a table's lock nor its client. */
 export function isWorking(url: URL, application: string, signal: AbortSignal): Promise<boolean> {
   const asking = new PostgresServer(url.href, (same) => same).with(signal, async (client) => {
     // Only the login itself may see the state of its sessions.
@@ -140,7 +140,7 @@ export function isWorking(url: URL, application: string, signal: AbortSignal): P
     const { rows } = await client.query(
       `SELECT FROM pg_stat_activity WHERE application_name = $1
        AND (state = 'active' AND coalesce(wait_event_type, '') NOT IN ('Lock', 'Client')
-         OR state_change > now() - interval '10 seconds')`,
+         OR wait_event = 'advisory' OR state_change > now() - interval '10 seconds')`,
       [application],
     );
     return rows.length > 0;
