@@ -7,7 +7,7 @@ import { useResource } from '../lib/resource.ts';
 import { Dialog, Opener, type Opened } from '../parts/dialog.tsx';
 import { Field, Select, optionalOf, textOf } from '../parts/fields.tsx';
 import { InputError } from '../parts/form.tsx';
-import { Notice } from '../parts/notice.tsx';
+import { Notes, Notice } from '../parts/notice.tsx';
 import { explainLoad, NoTrash, wantsTrash } from './load-dump.tsx';
 import { WHILE_COPYING } from './limits.ts';
 import { formatMoment } from '../lib/format.ts';
@@ -43,7 +43,7 @@ function Overwrite({ copy, ...opened }: Props & Opened): VNode {
       action={{
         name: 'Restore',
         run,
-        result: (text) => <p>{plainWords(text)}</p>,
+        result: (text) => <Notes outcome={text} />,
         ...(app !== '' && { confirm: app }),
       }}
     >

@@ -23,6 +23,7 @@ const STEP = { key: 1, materialized: 2, other: 3, comment: 4, refresh: 5 };
 /**
  * Each row has the SQL that detaches an object and the SQL that attaches it. `host` is the relation that it belongs to.
  * Views and policies only get an empty definition for a while, so they keep their grants and their own dependents.
+ * A table that the dump's foreign keys refer to stops forcing row security, so that their check sees every row.
  * Older servers lack the columns that are read through `to_jsonb`.
  */
 const DEPENDENTS = `WITH RECURSIVE
@@ -42,6 +43,10 @@ const DEPENDENTS = `WITH RECURSIVE
     SELECT tableoid, oid, conrelid, ${STEP.key}, format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname),
       format('ALTER TABLE %s ADD CONSTRAINT %I %s', conrelid::regclass, conname, pg_get_constraintdef(oid))
     FROM pg_constraint WHERE contype = 'f' AND conparentid = 0 AND (confrelid, 'pg_class'::regclass::oid) IN (SELECT id, catalog FROM dumped)
+    UNION ALL SELECT NULL, oid, oid, ${STEP.other}, format('ALTER TABLE %s NO FORCE ROW LEVEL SECURITY', oid::regclass),
+      format('ALTER TABLE %s FORCE ROW LEVEL SECURITY', oid::regclass)
+    FROM pg_class c WHERE relforcerowsecurity
+      AND oid IN (SELECT confrelid FROM pg_constraint JOIN dumped ON (catalog, id) = (c.tableoid, conrelid))
     UNION ALL SELECT catalog, oid, oid, ${STEP.other}, format('CREATE OR REPLACE VIEW %s AS SELECT %s', name,
         (SELECT string_agg(format('NULL::%s%s AS %I', format_type(atttypid, atttypmod),
           ' COLLATE ' || (pg_identify_object('pg_collation'::regclass, nullif(attcollation, 0), 0)).identity, attname), ', ' ORDER BY attnum)

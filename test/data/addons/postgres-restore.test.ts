@@ -320,6 +320,16 @@ test('loads one table, and keeps the keys, views, policies and publications that
   ]);
 });
 
+test('loads a table and a materialized view that read kept objects', async () => {
+  const addon = await postgresAddon(server.url);
+  await addon.sql(`CREATE TABLE users (id int PRIMARY KEY); INSERT INTO users VALUES (1);
+    CREATE TABLE posts (u int REFERENCES users); INSERT INTO posts VALUES (1);
+    CREATE VIEW v AS TABLE posts; CREATE MATERIALIZED VIEW m AS TABLE v;
+    ALTER TABLE users ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY`);
+  await addon.restore(pgDump(addon.url, '--table=posts', '--table=m'), false);
+  expect(await addon.sql('SELECT u, ARRAY(TABLE users) AS seen FROM m')).toEqual([{ u: 1, seen: [] }]);
+});
+
 test("keeps a newer table's trigger and key when it loads a whole database", async () => {
   const addon = await postgresAddon(server.url);
   await addon.sql(`CREATE TABLE users (id int PRIMARY KEY, boss int);
