@@ -35,7 +35,7 @@ export default defineCommand({
     confirm: confirmFlag('NAME', 'name of the database or volume, to confirm'),
   },
   details:
-    'The backup is fetched and verified first, so a damaged one changes nothing. A database gets exactly the tables of its backup. What a restore replaces stays in the trash for a week. A destroyed app, volume or add-on is created again. The data of an ended dyno gets a new volume, which is mounted. A kept database is loaded into a new add-on. From a backup of the cluster, --into restores one volume, but not a single database, and --folder restores a host folder. That deletes nothing, and keeps no copy of what --overwrite replaces. If the host with the data is dead, use `kith volumes:recover`.',
+    'The backup is fetched and verified first, so a damaged one changes nothing. A database gets exactly the tables of its backup. What a restore replaces stays in the trash for a week. A host with Kith 0.24.0 or older saves no database there. A destroyed app, volume or add-on is created again. The data of an ended dyno gets a new volume, which is mounted. A kept database is loaded into a new add-on. From a backup of the cluster, --into restores one volume, but not a single database, and --folder restores a host folder. That deletes nothing, and keeps no copy of what --overwrite replaces. If the host with the data is dead, use `kith volumes:recover`.',
   examples: [
     'kith backups:restore k3xq7m2a',
     'kith backups:restore k3xq7m2a --path photos/2026',

@@ -27,7 +27,7 @@ export default defineCommand({
     confirm: confirmFlag('APP', 'app name, to confirm'),
   },
   details:
-    'A dump that Kith made gives exactly its tables. If another file lacks tables that the database has, Kith asks whether to drop them, and a script adds --reset or --keep-others. The replaced data stays in the trash for a week. If the restore fails, nothing changes.',
+    'A dump that Kith made gives exactly its tables. If another file lacks tables that the database has, Kith asks whether to drop them, and a script adds --reset or --keep-others. The replaced data stays in the trash for a week, unless the host has Kith 0.24.0 or older. If the restore fails, nothing changes.',
   examples: ['kith pg:backups:restore monday.dump -a blog'],
   async run(context) {
     const { api, screen, args, flags, world } = context;

@@ -5,6 +5,7 @@ import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
+import { loadFields } from '../../cli/lib/data/databases/load-flags.ts';
 import { runCli } from '../../cli/lib/line/run-cli.ts';
 import { findSqlFiles, packSqlFiles } from '../../cli/lib/data/databases/sql-files.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
@@ -263,6 +264,14 @@ test('an interrupted dump leaves no file, and a complete one is readable only by
   expect((await runKith(words, { env })).status).toBe(0);
   expect(readFileSync(join(dir.path, 'x.dump'), 'utf8')).toBe('whole');
   expect((await runKith(words, { env })).stderr).toContain('it already exists');
+});
+
+test('a restore by id asks for a reset only if a flag does', () => {
+  const none = { reset: false, 'keep-others': false, 'no-trash': false };
+  const resets = [none, { ...none, reset: true }, { ...none, 'keep-others': true }].map(
+    (flags) => loadFields(flags).reset,
+  );
+  expect(resets).toEqual([undefined, true, false]);
 });
 
 test.each([
