@@ -5,7 +5,7 @@ import { RESET } from '../../../../src/data/databases/postgres-load.ts';
 import { postgresEnvironment } from '../../../../src/data/databases/postgres-environment.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { readerOf, toolsFor, ON_PATH, startTool } from './postgres-tools.ts';
-import { isWorking, majorAt } from './postgres-server.ts';
+import { factsAt, isWorking } from './postgres-server.ts';
 import type { IsBusy } from '../program.ts';
 import type { ServerDyno } from '../server-dyno.ts';
 
@@ -69,8 +69,11 @@ export async function dumpDatabase(
   signal: AbortSignal,
 ): Promise<AsyncIterable<Uint8Array>> {
   const env = postgresEnvironment(url);
-  const tools = dyno ?? (await toolsFor(await majorAt(url, signal), folder));
-  const program = await startTool(tools, ['pg_dump', DUMP, env], signal);
+  const facts = await factsAt(url, signal);
+  const tools = dyno ?? (await toolsFor(facts?.major ?? 0, folder));
+  // The database's `client_encoding` may lack some of its characters.
+  const args = facts === null ? DUMP : [...DUMP, `--encoding=${facts.encoding}`];
+  const program = await startTool(tools, ['pg_dump', args, env], signal);
   const dump = await openDump(program.output(), DUMP_HEAD_BYTES);
   if (dump.head.toString('latin1', 0, MAGIC.length) === MAGIC) return markedAsOwn(dump);
   // Not an archive, so the program failed. Reading to the end throws its error.
@@ -90,7 +93,7 @@ export async function restoreDatabase(
   drops: 'listed' | 'all' | 'none' = 'listed',
   first: string = '',
 ): Promise<void> {
-  const major = await majorAt(url, signal);
+  const major = (await factsAt(url, signal))?.major ?? 0;
   const { head, tail } = await peek(dump, HEAD_BYTES);
   const whole = joined(head, tail);
   if (drops === 'all' && head.toString('latin1').startsWith(SCRIPT_START))

@@ -13,6 +13,8 @@ const SQL_STATE = /^[0-9A-Z]{5}$/;
 /** SQLSTATE codes for "already exists". */
 const EXISTS: ReadonlySet<string> = new Set(['42710', '42P04', '23505']);
 
+type ServerFacts = { readonly major: number; readonly encoding: string };
+
 /** Administrator access to the configured PostgreSQL server. */
 export class PostgresServer {
   readonly url: URL;
@@ -106,8 +108,8 @@ export class PostgresServer {
   }
 }
 
-/** The server's major version, or 0 on failure. The PostgreSQL tool that runs next reports the cause. */
-export async function majorAt(url: URL, signal: AbortSignal): Promise<number> {
+/** The server's major version and the database's encoding, or null on failure. The tool that runs next reports the cause. */
+export async function factsAt(url: URL, signal: AbortSignal): Promise<ServerFacts | null> {
   signal.throwIfAborted();
   const driver = await import('pg');
   // Not `PostgresServer.with`: a pooler such as PgBouncer refuses its settings, or passes them on to other clients.
@@ -121,12 +123,13 @@ export async function majorAt(url: URL, signal: AbortSignal): Promise<number> {
   client.on('error', ignore);
   try {
     await client.connect();
-    const { rows } = await client.query<{ major: number }>(
-      `SELECT pg_catalog.current_setting('server_version_num')::int / 10000 AS major`,
+    const { rows } = await client.query<ServerFacts>(
+      `SELECT pg_catalog.current_setting('server_version_num')::int / 10000 AS major,
+        pg_catalog.current_setting('server_encoding') AS encoding`,
     );
-    return rows[0]?.major ?? 0;
+    return rows[0] ?? null;
   } catch {
-    return 0;
+    return null;
   } finally {
     await client.end().catch(ignore);
   }

@@ -67,6 +67,7 @@ postgres -D "$data" -c config_file=/tmp/conf >>"$log" 2>&1 &
 server=$!
 until_ready pg_isready || fail
 [ -d "$1" ] || pg_restore --single-transaction --no-owner --no-privileges --no-tablespaces --dbname=postgres "$1" >>"$log" 2>&1 || fail
-tables=$({ pg_dumpall 2>>"$log" && : >/tmp/read; } | grep -c '^COPY .* FROM stdin;$')
+# No conversion: a database may have a client_encoding that lacks some of its characters.
+tables=$({ pg_dumpall --encoding=SQL_ASCII 2>>"$log" && : >/tmp/read; } | LC_ALL=C grep -ac '^COPY .* FROM stdin;$')
 [ -e /tmp/read ] || fail
 verdict passed "read every row of $(counted "$tables" table)"
