@@ -10,12 +10,16 @@ ORDER BY 1`;
 
 const PERMANENT = 'permanent keys';
 
+/** @param countHidden counts a table in another way, or returns null */
 export async function countRows(
   query: (sql: string) => Promise<{ readonly rows: readonly Record<string, string>[] }>,
+  countHidden?: (table: string) => Promise<number> | null,
 ): Promise<Counts> {
   const counts: Record<string, number> = {};
   for (const { name = '' } of (await query(TABLES_SQL)).rows)
-    counts[name] = Number((await query(`SELECT count(*) FROM ONLY ${name}`)).rows[0]?.['count']);
+    counts[name] =
+      (await countHidden?.(name)) ??
+      Number((await query(`SELECT count(*) FROM ONLY ${name}`)).rows[0]?.['count']);
   return counts;
 }
 

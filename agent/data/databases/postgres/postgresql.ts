@@ -36,10 +36,8 @@ import type { OutliersResource, PostgresResource } from '../../../../src/api/add
 
 const ID = 'kith-postgresql';
 const COUNT_MS = 3_600_000;
-const UNFORCE = `DO $$ DECLARE hidden regclass; BEGIN
-  FOR hidden IN SELECT oid FROM pg_class WHERE relkind = 'r' AND relforcerowsecurity AND row_security_active(oid)
-  LOOP EXECUTE format('ALTER TABLE %s NO FORCE ROW LEVEL SECURITY', hidden); END LOOP;
-END $$`;
+const HIDDEN_TABLES = `SELECT format('%I.%I', nspname, relname) AS name FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+  WHERE relkind = 'r' AND relforcerowsecurity AND row_security_active(c.oid)`;
 const STATISTICS_MS = 5_000;
 const OTHER_ORDER = `This database does not sort text as en_US.UTF-8 does. For later ones, an admin can update the server: kith providers:run ${ID}. Your own server needs that locale, or PostgreSQL 15`;
 
@@ -234,11 +232,23 @@ export class Postgresql implements BuiltInProvider {
   }
 
   count({ DATABASE_URL }: AddonConfig, signal: AbortSignal): Promise<Counts> {
-    const asOwner = new PostgresServer(mustUrl(DATABASE_URL).href, this.#here, COUNT_MS);
-    return asOwner.with(signal, async (client) => {
-      // Never committed. The superuser could count hidden rows too, but would run the app's functions to plan that.
-      await client.query(`BEGIN; SET lock_timeout = '10s'; ${UNFORCE}; RESET search_path`);
-      return countRows((sql) => client.query(sql));
+    const url = mustUrl(DATABASE_URL);
+    const reader = this.#serverAt(url)?.urlOf(url.pathname.slice(1)) ?? url;
+    const countHidden = async (table: string): Promise<number> => {
+      await mustSeeAll(this.#here(reader), signal);
+      return new PostgresServer(reader.href, this.#here, COUNT_MS).with(signal, async (client) => {
+        await client.query("SET row_security = off; SET client_encoding = 'SQL_ASCII'");
+        // To plan a SELECT, the administrator would run the app's functions. The driver discards the rows.
+        return (await client.query(`COPY ${table} TO STDOUT`)).rowCount ?? 0;
+      });
+    };
+    return new PostgresServer(url.href, this.#here, COUNT_MS).with(signal, async (client) => {
+      const hidden = new Set((await client.query(HIDDEN_TABLES)).rows.map(({ name }) => name));
+      await client.query("SET lock_timeout = '10s'; RESET search_path");
+      return countRows(
+        (sql) => client.query(sql),
+        (table) => (hidden.has(table) ? countHidden(table) : null),
+      );
     });
   }
 
@@ -295,12 +305,17 @@ export class Postgresql implements BuiltInProvider {
 
 /** `pg_dump` would fail at a hidden table, after the response has begun and can no longer tell why. */
 async function dumpWhole(place: PostgresPlace, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
-  const table = await findHiddenTable(place.url, signal);
-  if (table === undefined) return dumpDatabase(place, signal);
-  const role = decodeURIComponent(place.url.username);
+  await mustSeeAll(place.url, signal);
+  return dumpDatabase(place, signal);
+}
+
+async function mustSeeAll(url: URL, signal: AbortSignal): Promise<void> {
+  const table = await findHiddenTable(url, signal);
+  if (table === undefined) return;
+  const role = decodeURIComponent(url.username);
   throw new PlatformError(
     'invalid_params',
-    `Cannot dump the table ${table}: row security hides rows from the role "${role}"`,
+    `Cannot read the table ${table}: row security hides rows from the role "${role}"`,
     { hint: `As a superuser of that server, run: ALTER ROLE "${role}" BYPASSRLS` },
   );
 }
