@@ -11,6 +11,8 @@ export type OpenDump = {
 
 /** The first bytes of a script from `pg_restore`. */
 export const SCRIPT_START = '--\n';
+/** Starts the script's third line, in which an import passes on the source's settings as SQL in base64. */
+export const SETTINGS_COMMENT = '-- Settings: ';
 /** A table takes 1 to 3 kB. */
 const HEAD_BYTES = { first: 1024 ** 2, max: 32 * 1024 ** 2 };
 const SCRIPT_ENTRY = /^-- Name: (.{1,63}); Type: (SCHEMA|EXTENSION); .*\n--\n\n(CREATE .*;\n)/gm;
@@ -43,13 +45,16 @@ export async function openDump(
   return openDump(joined(head, tail), 2 * bytes);
 }
 
-/** Finds only the database, schemas and extensions. */
+/** Finds only the database, its settings, schemas and extensions. */
 function parseScript(head: Buffer): DumpContents {
   const [start = ''] = head.toString('latin1').split(LATER_ENTRY, 1);
-  const [, create = ''] = new RegExp(`^${SCRIPT_START}${SOURCE_COMMENT}(.*)`).exec(start) ?? [];
-  const database = scriptEntry(['', '', 'DATABASE', create]);
+  const [, create = '', settings] =
+    new RegExp(`^${SCRIPT_START}${SOURCE_COMMENT}(.*)(?:\n${SETTINGS_COMMENT}(.*))?`).exec(start) ?? [];
+  const database = [['', '', 'DATABASE', create]];
+  if (settings !== undefined)
+    database.push(['', '', 'DATABASE PROPERTIES', Buffer.from(settings, 'base64').toString('latin1')]);
   return {
-    entries: [database, ...start.matchAll(SCRIPT_ENTRY).map(scriptEntry)],
+    entries: [...database, ...start.matchAll(SCRIPT_ENTRY)].map(scriptEntry),
     isComplete: true,
     edited(edit) {
       // The server would accept any byte: see `encodingOf` in postgres-load.ts.

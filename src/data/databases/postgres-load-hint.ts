@@ -11,6 +11,9 @@ const ROLLED_BACK = /^[^\n]*(ERROR: |could not (read from input file|uncompress 
 
 const BAD_TEXT = /ERROR: +invalid byte sequence for encoding/;
 
+const NO_LOCKS = /ERROR: +out of shared memory/;
+const NOT_OWNED = /ERROR: +(must be owner of |.* already exists)/;
+
 export const ENCODING_HINT =
   'Nothing was changed. Dump the database again with the encoding that its text has, such as `pg_dump --encoding=LATIN1`';
 
@@ -25,6 +28,10 @@ export function withLoadHint(cause: unknown, resets: boolean, entries: readonly 
   const hinted = (hint: string): PlatformError =>
     new PlatformError(cause.code, cause.message, { hint, cause });
   if (BAD_TEXT.test(cause.message)) return hinted(ENCODING_HINT);
+  if (NO_LOCKS.test(cause.message))
+    return hinted(
+      "Nothing was changed. A restore locks each table, and each large object that it replaces. Restore into a new add-on, or have the server's administrator raise max_locks_per_transaction and restart it",
+    );
   const has = (wanted: string): boolean => entries.some(({ type }) => type === wanted);
   if (has('TABLE DATA') && !has('TABLE') && cause.message.includes('ERROR: '))
     return explained(
@@ -35,6 +42,11 @@ export function withLoadHint(cause: unknown, resets: boolean, entries: readonly 
     return explained(
       cause,
       "Restore a dump that has both tables. Or change the rows of the table that stays, so that they match the dump's, and try again",
+    );
+  if (resets && NOT_OWNED.test(cause.message))
+    return explained(
+      cause,
+      "If another role owns that object, have the server's administrator drop it or give it to the database's owner. Or restore into a new add-on",
     );
   if (resets || !IN_THE_WAY.test(cause.message)) return cause;
   return explained(

@@ -4,7 +4,16 @@
  */
 import { readable, type DumpEntry, type EditEntry, type NewEntry } from './postgres-archive.ts';
 import { planDependents } from './postgres-dependents.ts';
-import { assignment, literal, NAME, settingsOf, unquoted, type Setting } from './postgres-settings.ts';
+import {
+  assignment,
+  literal,
+  LOCKS_OUT,
+  NAME,
+  settingsOf,
+  SHAPE_VALUES,
+  unquoted,
+  type Setting,
+} from './postgres-settings.ts';
 
 export type LoadTarget = {
   /** Drops everything first. Otherwise `pg_restore --clean` must drop what the dump has. */
@@ -16,6 +25,10 @@ export type LoadTarget = {
   readonly roles: readonly string[];
   /** The database's name, with which the names of its logins begin. */
   readonly database: string;
+  /** The server's values of `SHAPE_VALUES`. The load's session starts with the database's present ones. */
+  readonly defaults: readonly Setting[];
+  /** What other roles own in the database, each as `labelOf` names it. */
+  readonly foreign: readonly string[];
   /** SQL that precedes all other. */
   readonly first?: string;
 };
@@ -23,14 +36,16 @@ export type LoadTarget = {
 export type LoadPlan = {
   readonly edit: EditEntry;
   readonly added: readonly NewEntry[];
-  /** The settings for the database itself. The load skips those that its owner may not set. */
+  /** The dump's settings, with the app's roles as `OWNER` and `LOGIN`. The load skips those that the app may not set. */
   readonly settings: readonly Setting[];
   /** What the load leaves out. */
   readonly warnings: readonly string[];
 };
 
 /** A target of which nothing is known yet. */
-export const ANY_TARGET = { isUtf8: true, roles: [], database: '' } as const;
+export const ANY_TARGET = { isUtf8: true, roles: [], database: '', defaults: [], foreign: [] } as const;
+export const OWNER = 'CURRENT_USER';
+export const LOGIN = 'SESSION_USER';
 
 /** Must be the first SQL of its transaction. A dump never creates the schema `public`. */
 export const RESET = `SET TRANSACTION ISOLATION LEVEL READ COMMITTED, READ WRITE; SET client_min_messages = error;
@@ -49,6 +64,26 @@ const ANALYZE = `DO $$ DECLARE relation regclass; BEGIN
   LOOP BEGIN EXECUTE format('ANALYZE %s', relation); EXCEPTION WHEN OTHERS THEN NULL; END; END LOOP;
 END $$;\n`;
 
+/**
+ * Since PostgreSQL 17, CREATE INDEX, REFRESH and ANALYZE ignore the search path. So the app's functions carry it until
+ * `UNPIN` restores their definitions.
+ */
+const PIN = `DO $$ DECLARE pinned regprocedure; BEGIN
+  PERFORM set_config('kith.pinned', ARRAY(SELECT oid FROM pg_proc WHERE current_setting('server_version_num')::int >= 170000
+    AND prokind = 'f' AND oid >= 16384 AND pg_get_userbyid(proowner) = current_user
+    AND prolang NOT IN (SELECT oid FROM pg_language WHERE lanname IN ('c', 'internal'))
+    AND NOT EXISTS (SELECT FROM unnest(proconfig) setting WHERE starts_with(setting, 'search_path=')))::text, true);
+  FOREACH pinned IN ARRAY current_setting('kith.pinned')::oid[]
+  LOOP EXECUTE format('ALTER FUNCTION %s SET search_path FROM CURRENT', pinned); END LOOP;
+END $$;\n`;
+const UNPIN = `DO $$ DECLARE pinned regprocedure; BEGIN
+  FOREACH pinned IN ARRAY current_setting('kith.pinned')::oid[]
+  LOOP EXECUTE format('ALTER FUNCTION %s RESET search_path', pinned); END LOOP;
+END $$;\n`;
+const RUNS_FUNCTIONS = /^(CONSTRAINT|INDEX|MATERIALIZED VIEW DATA)$/;
+const IS_THERE =
+  'duplicate_function OR duplicate_table OR duplicate_object OR duplicate_schema OR insufficient_privilege';
+
 const ADDON_DATABASE = /^kith_[0-9a-f]{32}$/;
 const HEROKU_SCHEMA = '_heroku';
 const POLICY_ROLES = new RegExp(
@@ -65,49 +100,84 @@ export function planLoad(
   const warnings: string[] = [];
   const changed = new Map<DumpEntry, ReturnType<EditEntry>>();
   const leftOut = new Set<number>();
+  const foreign = new Set<number>();
+  let isPinned = false;
   for (const entry of entries) {
-    const sql = adapt(entry, source, target, (warning) => warnings.push(readable(warning)));
+    const isPart = (whole: ReadonlySet<number>): boolean =>
+      /^(COMMENT|PUBLICATION .*)$/.test(entry.type) && entry.needs.some((id) => whole.has(id));
+    const isForeign =
+      target.foreign.includes(labelOf(entry)) || (entry.type === 'COMMENT' && isPart(foreign));
+    let sql = isPart(leftOut)
+      ? null
+      : isForeign
+        ? unlessThere(entry, source)
+        : adapt(entry, source, target, (warning) => warnings.push(readable(warning)));
     if (sql === null) leftOut.add(entry.id);
-    const isOrphan = entry.type === 'COMMENT' && entry.needs.some((id) => leftOut.has(id));
-    changed.set(entry, isOrphan ? null : sql);
+    else if (isForeign) foreign.add(entry.id);
+    else if (!isPinned && RUNS_FUNCTIONS.test(entry.type)) {
+      sql = { ...sql, create: PIN + sql.create };
+      isPinned = true;
+    }
+    changed.set(entry, sql);
   }
-  const all = settingsOf(entries);
-  const of = (isWanted: (role: string | null) => boolean): readonly Setting[] =>
-    all.filter(({ role }) => isWanted(role));
   // A foreign app's settings go to the database, where they outlast a rotation of the login.
-  const settings = [
-    ...of((role) => role === null),
-    ...of((role) => source.addon === null && role === source.owner),
-    ...more,
-  ];
-  const ofOwner = of((role) => role !== null && role === source.addon);
-  const ofLogins = of((role) => role !== null && loginOf(role, source) !== null);
-  for (const setting of all)
-    if (![settings, ofOwner, ofLogins].some((brought) => brought.includes(setting)))
-      warnings.push(readable(`Left out the setting ${setting.name} of the role "${setting.role}"`));
+  const roleHere = (role: string | null): string | null => {
+    if (role === source.owner) return source.addon === null ? null : OWNER;
+    return role !== null && loginOf(role, source) !== null ? LOGIN : role;
+  };
+  const all = settingsOf(entries).toSorted((a, b) => Number(a.role !== null) - Number(b.role !== null));
+  const settings = [...all.map((each) => ({ ...each, role: roleHere(each.role) })), ...more];
+  const of = (wanted: string | null): readonly Setting[] =>
+    settings.filter(({ role, name }) => role === wanted && !LOCKS_OUT.test(name));
+  const ofSession = [...(target.resets ? target.defaults : []), ...of(null), ...of(LOGIN)];
   // Functions in indexes, checks and materialized views often name objects without their schema.
-  const path = [...settings, ...ofLogins].findLast(({ name }) => name === 'search_path');
+  const path = ofSession.findLast(({ name }) => name === 'search_path');
   const kept = target.resets ? null : planDependents(entries);
-  const first = `${target.resets ? RESET : KEEP}${kept?.detach ?? ''}${path === undefined ? 'SET search_path = public' : assignment(path)};\n`;
+  const first = [
+    target.first ?? '',
+    target.resets ? RESET : KEEP,
+    ...ofSession
+      .filter(({ name }) => name.includes('.') || SHAPE_VALUES.includes(name.toLowerCase()))
+      .map((setting) => tried(literal(assignment(setting)), 'OTHERS')),
+    kept?.detach ?? '',
+    `${path === undefined ? 'SET search_path = public' : assignment(path)};\n`,
+  ];
   const last = [
     'SET client_min_messages = error;\n',
     kept === null ? '' : MUST_HAVE_KEPT + kept.refresh,
     ANALYZE,
-    alter('DATABASE', settings, target),
-    alter('ROLE CURRENT_USER IN DATABASE', ofOwner, target),
-    `SET LOCAL ROLE NONE;\n${alter('ROLE SESSION_USER IN DATABASE', ofLogins, target)}RESET ROLE;\n`,
+    isPinned ? UNPIN : '',
+    alter('DATABASE', of(null), target),
+    alter(`ROLE ${OWNER} IN DATABASE`, of(OWNER), target),
+    `SET LOCAL ROLE NONE;\n${alter(`ROLE ${LOGIN} IN DATABASE`, of(LOGIN), target)}RESET ROLE;\n`,
   ];
   return {
     edit: (entry) => changed.get(entry) ?? null,
     // `pg_restore` runs the first type before any drop, and the last in its last pass.
     added: [
-      { type: 'SEARCHPATH', create: (target.first ?? '') + first },
+      { type: 'SEARCHPATH', create: first.join('') },
       { type: 'DEPENDENTS', create: kept?.attach ?? '' },
       { type: 'MATERIALIZED VIEW DATA', create: last.join('') },
     ],
     settings,
     warnings,
   };
+}
+
+/** Such as `function "public.touch"`. Overloaded functions share a label. */
+export function labelOf({ type, schema, name }: DumpEntry): string {
+  const isRoutine = /^(FUNCTION|PROCEDURE|AGGREGATE)$/.test(type);
+  const kind = isRoutine ? 'function' : type === 'DOMAIN' ? 'type' : type.toLowerCase();
+  return readable(`${kind} "${schema && `${schema}.`}${isRoutine ? name.split('(', 1)[0] : name}"`);
+}
+
+/** Another role's object stays, unless it goes with an object of the app that it depends on. A publication never does. */
+function unlessThere({ type, owner, create, drop }: DumpEntry, source: Source): ReturnType<EditEntry> {
+  if (type === 'PUBLICATION') return null;
+  // With --no-owner, pg_restore ignores the SQL of the type SCHEMA and writes its own.
+  if (type === 'SCHEMA') return { type: 'KEPT SCHEMA', create: '', drop: '' };
+  // The app may have an overloaded function of that name.
+  return { type, create: tried(literal(create), IS_THERE), drop: owner === source.owner ? drop : '' };
 }
 
 type Source = {

@@ -15,21 +15,43 @@ const SETTING = new RegExp(
   `^ALTER (?:ROLE (${NAME}) IN )?DATABASE ${NAME} SET "?([\\w.]+)"? TO (${VALUE}(?:, ${VALUE})*);$`,
   'gm',
 );
-/** Roles do not move, and the old database may have been made read-only for the move. */
-const LEFT_OUT = /^(role|default_transaction_read_only)$/;
+/**
+ * A load never sets these. A missing role or library would end every login, a missing access method every CREATE TABLE,
+ * and the old database may have been made read-only for the move.
+ */
+export const LOCKS_OUT =
+  /^(role|session_authorization|\w+_preload_libraries|default_table_access_method|default_transaction_read_only)$/i;
+/** These change how values are read or computed, as in a materialized view. */
+export const SHAPE_VALUES: readonly string[] = [
+  'bytea_output',
+  'datestyle',
+  'default_text_search_config',
+  'extra_float_digits',
+  'intervalstyle',
+  'lc_monetary',
+  'lc_numeric',
+  'lc_time',
+  'timezone',
+  'timezone_abbreviations',
+];
 
 /** `pg_restore` applies these only to a database that it creates. */
 export function settingsOf(entries: readonly DumpEntry[]): readonly Setting[] {
   const sql = entries.find(({ type }) => type === 'DATABASE PROPERTIES')?.create ?? '';
-  return [...sql.matchAll(SETTING)]
-    .map(([, role, name = '', list = '']) => ({
-      role: role === undefined ? null : unquoted(role),
-      name,
-      values: [...list.matchAll(/(E?)'((?:[^']|'')*)'/g)].map(([, isEscaped, value = '']) =>
-        value.replaceAll(isEscaped ? /(['\\])\1/g : /(')'/g, '$1'),
-      ),
-    }))
-    .filter(({ name }) => !LEFT_OUT.test(name));
+  return [...sql.matchAll(SETTING)].map(([, role, name = '', list = '']) => ({
+    role: role === undefined ? null : unquoted(role),
+    name,
+    values: [...list.matchAll(/(E?)'((?:[^']|'')*)'/g)].map(([, isEscaped, value = '']) =>
+      value.replaceAll(isEscaped ? /(['\\])\1/g : /(')'/g, '$1'),
+    ),
+  }));
+}
+
+/** The inverse of `settingsOf`. */
+export function settingsSql(settings: readonly Setting[]): string {
+  const scope = (role: string | null): string =>
+    role === null ? '' : `ROLE "${role.replaceAll('"', '""')}" IN `;
+  return settings.map((each) => `ALTER ${scope(each.role)}DATABASE d ${assignment(each)};\n`).join('');
 }
 
 /** `SET NAME TO VALUE`, which is safe for any setting that `settingsOf` returns. */

@@ -183,7 +183,8 @@ test("Kith's dump gives exactly its database, in place and in another add-on", a
     CREATE TABLE days (n int PRIMARY KEY) PARTITION BY RANGE (n); CREATE TABLE rest PARTITION OF days DEFAULT;
     CREATE FUNCTION one() RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT 1';
     CREATE FUNCTION plus(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1 + one()';
-    CREATE TABLE notes AS SELECT generate_series(1, 3) AS n; CREATE INDEX ON notes (plus(n));
+    CREATE TABLE notes AS SELECT generate_series(1, 3) AS n;
+    ALTER FUNCTION plus SET search_path = public; CREATE INDEX ON notes (plus(n)); ALTER FUNCTION plus RESET ALL;
     ALTER TABLE notes ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
     CREATE POLICY first ON notes TO CURRENT_USER USING (n = 1); CREATE MATERIALIZED VIEW seen AS TABLE notes;
     CREATE PUBLICATION feed FOR TABLE days; SELECT lo_from_bytea(77, 'large');
@@ -191,6 +192,7 @@ test("Kith's dump gives exactly its database, in place and in another add-on", a
     SET ROLE NONE; ALTER ROLE SESSION_USER IN DATABASE ${new URL(addon.url).pathname.slice(1)} SET timezone = 'Asia/Tokyo'`);
   const state = `SELECT (${TABLES}), current_setting('search_path') AS path, current_setting('timezone') AS zone,
     current_setting('work_mem') AS memory, (SELECT count(*) FROM users WHERE name = 'ann') AS anns,
+    ARRAY(SELECT proconfig::text FROM pg_proc WHERE proname = 'plus') AS pinned,
     ARRAY(TABLE notes) AS notes, ARRAY(TABLE seen) AS seen, ARRAY(SELECT tablename::text FROM pg_publication_tables) AS fed,
     ARRAY(SELECT lo_get(oid)::text FROM pg_largeobject_metadata) AS objects`;
   const [saved, archive] = [await addon.sql(state), await addon.dump()];
@@ -419,8 +421,8 @@ test("every kind of load brings a foreign dump's settings, and leaves out what n
     expect(await addon.sql(state)).toEqual([
       { zone: 'Europe/Prague', memory: '9MB', logs: 'none', frozen: 'off', policies: ['mine'], stats: 1 },
     ]);
-    if (input !== archive) continue;
-    expect(warnings.join()).toMatch(/theirs.*everything.*log_statement/);
+    if (input === archive) expect(warnings.join()).toMatch(/theirs.*everything/);
+    expect(warnings.join()).toMatch(/log_statement.*default_transaction_read_only/);
     expect(await addon.sql('SHOW app.key')).toEqual([{ 'app.key': "a\\'b" }]);
   }
 });
@@ -457,6 +459,81 @@ test('names the right that an administrator needs to dump forced row security', 
   await expect(addon.dump()).rejects.toMatchObject({ hint: expect.stringContaining('"maker" BYPASSRLS') });
   const archive = pgDump(new URL(new URL(addon.url).pathname, server.url).href);
   expect(await addon.restore(archive)).toEqual([expect.stringContaining('BYPASSRLS')]);
+  await expect(addon.count()).rejects.toMatchObject({ hint: expect.stringContaining('BYPASSRLS') });
+});
+
+test('computes materialized views with the saved settings, and restores those of the database and its login', async () => {
+  const addon = await postgresAddon(server.url);
+  const [database, username] = [new URL(addon.url).pathname.slice(1), new URL(addon.url).username];
+  await addon.asAdmin(`ALTER DATABASE ${database} SET timezone = 'Asia/Tokyo'; ALTER DATABASE ${database} SET app.currency = '€';
+    ALTER DATABASE ${database} SET client_encoding = 'LATIN1'; ALTER ROLE ${username} IN DATABASE ${database} SET app.key = 'old'`);
+  await addon.sql(`CREATE TABLE sales AS SELECT '2026-01-01 20:00Z'::timestamptz AS at, '5 €' AS price;
+    CREATE MATERIALIZED VIEW daily AS SELECT at::date::text, price, current_setting('app.currency') AS currency FROM sales`);
+  const state =
+    "SELECT *, current_setting('app.key') AS key, current_setting('app.later', true) AS later FROM daily";
+  const [saved, archive] = [await addon.sql(state), await addon.dump()];
+  await addon.asAdmin(`ALTER DATABASE ${database} SET app.later = 'x'; ALTER DATABASE ${database} SET datestyle = 'German';
+    ALTER DATABASE ${database} SET temp_file_limit = '1GB'; ALTER ROLE ${username} IN DATABASE ${database} SET app.key = 'new'`);
+  expect(await addon.restore(archive, null)).toEqual([
+    expect.stringContaining('Kept the setting temp_file_limit'),
+  ]);
+  const other = await postgresAddon(server.url);
+  await other.refill(archive);
+  expect([await addon.sql(state), await other.sql(state)]).toEqual([saved, saved]);
+});
+
+test('leaves out a library that would end every login', async () => {
+  const addon = await postgresAddon(server.url);
+  const create = `ALTER DATABASE d SET local_preload_libraries TO 'gone';\nALTER DATABASE d SET session_preload_libraries TO 'gone';\n`;
+  const { contents } = await openDump(Readable.from([await addon.dump()]));
+  const archive =
+    contents?.edited((entry) => entry, [{ type: 'DATABASE PROPERTIES', create }]) ?? Buffer.of();
+  await addon.refill(archive);
+  expect((await addon.restore(archive)).join()).toMatch(/local_preload.*session_preload/);
+  expect(await addon.sql('SHOW local_preload_libraries')).toEqual([{ local_preload_libraries: '' }]);
+});
+
+test('counts hidden rows beside a writing app, and names a materialized view that it cannot fill', async () => {
+  const addon = await postgresAddon(server.url);
+  await addon.sql(`CREATE TABLE n AS SELECT 'a' AS tenant; CREATE MATERIALIZED VIEW totals AS SELECT count(*) FROM n;
+    CREATE MATERIALIZED VIEW unused AS TABLE n WITH NO DATA; ALTER TABLE n ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+    CREATE POLICY p ON n USING (tenant = current_setting('app.tenant'))`);
+  expect(await addon.restore(await addon.dump(), null)).toEqual([expect.stringContaining('"public.totals"')]);
+  const app = new Client(addon.url);
+  await app.connect();
+  await app.query('BEGIN; LOCK n IN ROW EXCLUSIVE MODE');
+  expect(await addon.count().finally(() => app.end())).toEqual({ 'public.n': 1 });
+});
+
+test.each([null, false])("restores in place beside a superuser's objects (reset: %s)", async (resets) => {
+  const addon = await postgresAddon(server.url);
+  await addon.sql('CREATE TABLE t AS SELECT 1 AS n');
+  await addon.asAdmin(`CREATE PUBLICATION cdc FOR TABLE t; COMMENT ON PUBLICATION cdc IS 'feed'; CREATE SCHEMA ops;
+    CREATE FUNCTION one() RETURNS int LANGUAGE sql AS 'SELECT 1'; COMMENT ON FUNCTION one IS 'one';
+    CREATE TYPE mood AS ENUM ('ok'); CREATE VIEW ops.uptime AS SELECT 1; CREATE VIEW report AS TABLE t`);
+  if (resets === false) await addon.asAdmin('DROP VIEW report');
+  const archive = await addon.dump();
+  await addon.asAdmin(
+    'CREATE PUBLICATION later FOR TABLE t; CREATE PUBLICATION part FOR TABLE t WHERE (n > 1)',
+  );
+  const warnings = (await addon.restore(archive, resets)).join();
+  expect(warnings).toMatch(
+    /Kept the present function "public.one".*"part" of another role has lost the table public.t$/,
+  );
+  expect(warnings.includes('view "public.report"')).toBe(resets === null);
+  expect(await addon.sql('SELECT pubname, n FROM pg_publication_tables, t ORDER BY 1')).toEqual([
+    { pubname: 'cdc', n: 1 },
+    { pubname: 'later', n: 1 },
+  ]);
+});
+
+test('gives the cure if the large objects exceed the locks of the server', async () => {
+  const addon = await postgresAddon(server.url);
+  const empty = await addon.dump();
+  await addon.sql('SELECT count(lo_create(0)) FROM generate_series(1, 30000)');
+  await expect(addon.restore(empty, null)).rejects.toMatchObject({
+    hint: expect.stringContaining('max_locks_per_transaction'),
+  });
 });
 
 test('edits an archive whose table of contents is only partly known', () => {

@@ -15,15 +15,16 @@ import { isMarkedAsOwn, openDump, SCRIPT_START } from '../../../../src/data/data
 import { planHold } from '../../../../src/data/databases/postgres-hold.ts';
 import { planLoad } from '../../../../src/data/databases/postgres-load.ts';
 import { isRolledBack, withLoadHint } from '../../../../src/data/databases/postgres-load-hint.ts';
-import { assignment, type Setting } from '../../../../src/data/databases/postgres-settings.ts';
+import { settingsOf, SHAPE_VALUES, type Setting } from '../../../../src/data/databases/postgres-settings.ts';
 import type { Load } from '../../../../src/interfaces/addon-provider.ts';
 import { planExtensions, type ServerExtension } from '../../../../src/data/databases/postgres-extensions.ts';
 import { localeOfDump } from '../../../../src/data/databases/postgres-locale.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { adoptLocale, ANY_OBJECT } from './postgres-databases.ts';
+import { finishLoad, FOREIGN, PUBLISHED, type Before } from './postgres-finish-load.ts';
 import { guardLoad } from './postgres-guard.ts';
 import { restoreDatabase, type PostgresPlace } from './postgres-programs.ts';
-import { findHiddenTable, PostgresServer } from './postgres-server.ts';
+import { PostgresServer } from './postgres-server.ts';
 
 export type Restore = Load & {
   readonly place: PostgresPlace;
@@ -32,7 +33,7 @@ export type Restore = Load & {
 };
 
 /** The database before the load, as its owner sees it. */
-type Survey = {
+type Survey = Before & {
   readonly isUtf8: boolean;
   readonly isEmpty: boolean;
   readonly roles: readonly string[];
@@ -54,11 +55,8 @@ const SURVEY = `SELECT current_setting('server_encoding') = 'UTF8' AS "isUtf8", 
     WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND c.oid >= 16384 AND pg_has_role(relowner, 'USAGE')
     AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
     ORDER BY 1) AS tables,
-  (SELECT coalesce(json_agg(e), '[]') FROM (${EXTENSIONS}) e) AS extensions`;
-const SETTING_NAMES = `SELECT lower(split_part(unnest(setconfig), '=', 1)) AS name FROM pg_db_role_setting
-  WHERE setrole = 0 AND setdatabase = (SELECT oid FROM pg_database WHERE datname = current_database())`;
-/** The usual prefix of an app's own settings. Any other might configure a library of the server. */
-const APP_SETTING = /^app\./;
+  (SELECT coalesce(json_agg(e), '[]') FROM (${EXTENSIONS}) e) AS extensions,
+  ${FOREIGN} AS foreign, ${PUBLISHED} AS published`;
 const TABLES_SHOWN = 50;
 
 /** @returns what the load has dropped or left out */
@@ -80,14 +78,14 @@ export async function restoreAddon(
   const entries = contents?.entries ?? [];
   const database = place.url.pathname.slice(1);
   // Most restores work even if the administrator's password is outdated.
-  const isSuper = await admin?.with(signal, isSuperuser).catch((error: unknown) => {
+  const server = await admin?.with(signal, surveyServer).catch((error: unknown) => {
     if (error instanceof PlatformError && error.code === 'invalid_params') return undefined;
     throw error;
   });
-  const superuser = isSuper === true ? admin : null;
+  const superuser = server?.isSuper === true ? admin : null;
   const locale = localeOfDump(entries);
   // Before the extensions: once the administrator has created a rejected one, the database is no longer empty.
-  if (admin !== null && isSuper !== undefined && locale !== null)
+  if (admin !== null && server !== undefined && locale !== null)
     await adoptLocale(admin, database, locale, signal);
   const asApp = new PostgresServer(place.url.href, (same) => same);
   const survey = await asApp.with(
@@ -123,31 +121,50 @@ export async function restoreAddon(
       },
     );
   // The administrator takes none of the app's connections.
-  const guard = admin !== null && isSuper !== undefined ? admin : asApp;
+  const guard = admin !== null && server !== undefined ? admin : asApp;
   const run: typeof load = (...how) =>
     hold && save
       ? guardLoad({ server: guard, database, hold, save, load: () => load(...how) }, signal)
       : load(...how);
+  const finish = (settings: readonly Setting[] | null): Promise<readonly string[]> =>
+    finishLoad(
+      {
+        url: place.url,
+        superuser,
+        isOwnDump,
+        resets,
+        settings,
+        before: survey,
+        entries: isScript ? null : entries,
+      },
+      signal,
+    );
   // An import's script has the plan already, and an unknown format cannot take it.
   if (contents === null || isScript) {
     await run(contents?.edited(extensions.edit) ?? head, 'all');
-    return droppedTables(asApp, survey.tables, signal);
+    const hasSettings = entries.some(({ type }) => type === 'DATABASE PROPERTIES');
+    return [
+      ...(await droppedTables(asApp, survey.tables, signal)),
+      ...(await finish(hasSettings ? settingsOf(entries) : null)),
+    ];
   }
-  const plan = planLoad(entries, { ...survey, resets, isOwn, first: hold?.first ?? '', database });
+  const plan = planLoad(entries, {
+    ...survey,
+    resets,
+    isOwn,
+    first: hold?.first ?? '',
+    database,
+    defaults: server?.defaults ?? [],
+  });
   const edit: EditEntry = (entry) => {
     const sql = plan.edit(entry);
     return sql && extensions.edit({ ...entry, ...sql });
   };
   await run(contents.edited(edit, plan.added), 'none');
-  const lacking = await finishSettings(restore, superuser, plan.settings, signal);
-  const hidden = superuser === null ? await findHiddenTable(place.url, signal) : undefined;
   return [
     ...(await droppedTables(asApp, survey.tables, signal)),
     ...plan.warnings,
-    ...(hidden === undefined
-      ? []
-      : [`${hidden} forces row security, so backups fail unless Kith's role on the server has BYPASSRLS`]),
-    ...lacking.map((name) => `Left out the setting ${name}, which the server refused`),
+    ...(await finish(plan.settings)),
   ];
 }
 
@@ -182,37 +199,12 @@ function listed(tables: readonly string[]): string {
   return `${shown.join(', ')}${tables.length > TABLES_SHOWN ? ` and ${tables.length - TABLES_SHOWN} more` : ''}`;
 }
 
-/**
- * Lets the superuser add the settings that the owner may not set, if they are harmless or Kith has kept the dump.
- * @returns the names of those that the database still lacks
- */
-async function finishSettings(
-  { place, isOwnDump }: Restore,
-  superuser: PostgresServer | null,
-  settings: readonly Setting[],
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  if (settings.length === 0) return [];
-  // The load is committed, so nothing may fail it now.
-  const found = await new PostgresServer(place.url.href, (same) => same)
-    .with(signal, (client) => client.query<{ name: string }>(SETTING_NAMES))
-    .catch(() => null);
-  const lacking: string[] = [];
-  for (const setting of settings) {
-    if (found?.rows.some(({ name }) => name === setting.name.toLowerCase()) !== false) continue;
-    const change = assignment({ ...setting, values: setting.values.map(readable) });
-    const set = (client: Client): Promise<unknown> =>
-      client.query(`ALTER DATABASE ${client.escapeIdentifier(place.url.pathname.slice(1))} ${change}`);
-    const isAllowed = isOwnDump || APP_SETTING.test(setting.name);
-    if (!isAllowed || !(await superuser?.with(signal, set).catch(() => null))) lacking.push(setting.name);
-  }
-  return lacking;
-}
-
-async function isSuperuser(client: Client): Promise<boolean> {
-  return (
-    (await client.query('SELECT FROM pg_roles WHERE rolname = current_user AND rolsuper')).rows.length > 0
-  );
+async function surveyServer(
+  client: Client,
+): Promise<{ readonly isSuper: boolean; readonly defaults: readonly Setting[] }> {
+  const sql = `SELECT rolsuper AS "isSuper", ARRAY(SELECT json_build_object('role', NULL, 'name', name, 'values',
+    ARRAY[current_setting(name)]) FROM unnest($1::text[]) name) AS defaults FROM pg_roles WHERE rolname = current_user`;
+  return (await client.query(sql, [SHAPE_VALUES])).rows[0];
 }
 
 async function makeCreator(client: Client, creator: string, names: readonly string[]): Promise<void> {

@@ -1,3 +1,4 @@
+import type { Warned } from '../../../../src/api/data/volume.ts';
 import { countDifferences, describeCounts } from '../../../../src/data/databases/data-counts.ts';
 import { DUMP_MS } from '../../data/databases/databases.ts';
 import { ApiError, CliError } from '../../line/cli-error.ts';
@@ -77,7 +78,7 @@ async function copyDatabase(
   const path = `/kith/addons/${move.state.addons[id]}` as const;
   await using dump = await spool(data.open, update);
   await prepareOverwrite(move, id);
-  await api.upload(`${path}/data`, dump, DUMP_MS).catch((cause: unknown) => {
+  const answer = await api.upload(`${path}/data`, dump, DUMP_MS).catch((cause: unknown) => {
     if (!(cause instanceof ApiError) || cause.id !== 'precondition_failed') throw cause;
     const empty = `kith pg:psql ${move.state.addons[id]} -c 'DROP OWNED BY CURRENT_USER CASCADE' -a ${move.state.name}`;
     throw new CliError(cause.message, {
@@ -85,6 +86,8 @@ async function copyDatabase(
       cause,
     });
   });
+  const { warnings = [] }: Warned = JSON.parse(answer);
+  for (const warning of warnings) warn(move, `${name}: ${warning}`);
   update('counting');
   // Counting the source last reveals writes that the dump missed.
   const here = await api.get(`${path}/counts`, { timeoutMs: DUMP_MS });

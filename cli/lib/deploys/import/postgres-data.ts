@@ -6,9 +6,13 @@ import type { Client } from 'pg';
 import { AnsweringSocket } from '../../../../outside/answering-socket.ts';
 import { countRows } from '../../../../src/data/databases/data-counts.ts';
 import { ANY_TARGET, planLoad } from '../../../../src/data/databases/postgres-load.ts';
-import { NAME, unquoted } from '../../../../src/data/databases/postgres-settings.ts';
+import { NAME, settingsSql, unquoted } from '../../../../src/data/databases/postgres-settings.ts';
 import { joined } from '../../../../src/lib/collections/peek.ts';
-import { openDump, SCRIPT_START } from '../../../../src/data/databases/postgres-contents.ts';
+import {
+  openDump,
+  SCRIPT_START,
+  SETTINGS_COMMENT,
+} from '../../../../src/data/databases/postgres-contents.ts';
 import { postgresEnvironment } from '../../../../src/data/databases/postgres-environment.ts';
 import { ALLOWED_EXTENSIONS } from '../../../../src/data/databases/postgres-extensions.ts';
 import { databaseStatement, SOURCE_COMMENT } from '../../../../src/data/databases/postgres-locale.ts';
@@ -99,12 +103,15 @@ export async function* scriptOf(
   const entries = contents?.entries ?? [];
   // Apps find the extensions in `heroku_ext` through the search path, which may be their role's.
   const schemas = Buffer.from(path).toString('latin1').match(new RegExp(NAME, 'g')) ?? ['""'];
-  const { edit, added } = planLoad(entries, { ...ANY_TARGET, resets: true, isOwn: false }, [
+  const { edit, added, settings } = planLoad(entries, { ...ANY_TARGET, resets: true, isOwn: false }, [
     { role: null, name: 'search_path', values: schemas.map(unquoted) },
   ]);
   const flags = ['--no-owner', '--no-privileges', '--no-tablespaces', '--single-transaction', '--file=-'];
   // Tells the peer how the source sorts text.
   yield Buffer.from(`${SCRIPT_START}${SOURCE_COMMENT}${databaseStatement(entries)}\n`);
+  yield Buffer.from(
+    `${SETTINGS_COMMENT}${Buffer.from(settingsSql(settings), 'latin1').toString('base64')}\n`,
+  );
   const input = joined(contents?.edited(edit, added) ?? head, tail);
   yield* portableScript(programOutput(join(tools, 'pg_restore'), flags, { PATH: env['PATH'] }, input));
 }
