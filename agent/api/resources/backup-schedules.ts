@@ -31,7 +31,7 @@ import { chooseEngine } from './backup-engine.ts';
 import { scheduleKey } from '../../../src/data/backups/resumed-schedules.ts';
 import { isSpared, SPARED_HINT } from '../../../src/ledger/backups/spared-targets.ts';
 import { mustFindBackupSite } from '../../../src/ledger/backups/backup-sites.ts';
-import { policyNotes } from '../../../src/data/protection/policy-notes.ts';
+import { policyNotes, replacedSchedule } from '../../../src/data/protection/policy-notes.ts';
 import { shortenedRetention } from '../../../src/data/backups/shortened-retention.ts';
 import { DEFAULT_POLICY } from '../../../src/ledger/protection/policy.ts';
 import { changedSetting } from '../../../src/lib/changed-setting.ts';
@@ -83,16 +83,17 @@ async function set(request: ApiRequest, asked: Asked): Promise<Reply<BackupSched
   const key = scheduleKey(request.view(), subject, targetOf(request, asked), Date.now());
   // An ended schedule counts too, because its backups would expire by the new settings.
   const before = request.view().backups.schedules.get(key.id);
-  const given = targetOf(request, asked, before?.target);
+  const former = before ?? replacedSchedule(request.view(), subject, targetOf(request, asked));
+  const given = targetOf(request, asked, former?.target);
   const { cron, zone } = parseBackupTimes(
-    changedSetting(asked.cron, before?.cron, DEFAULT_POLICY.cron),
-    changedSetting(asked.time_zone, before?.zone, asked.default_time_zone ?? 'UTC'),
+    changedSetting(asked.cron, former?.cron, DEFAULT_POLICY.cron),
+    changedSetting(asked.time_zone, former?.zone, asked.default_time_zone ?? 'UTC'),
   );
   const sealed =
     typeof asked.passphrase === 'string'
       ? localPeer.seal('cluster', BACKUP_SECRETS.passphrase, asked.passphrase)
       : asked.passphrase;
-  const passphrase = changedSetting(sealed, before?.passphrase, null);
+  const passphrase = changedSetting(sealed, former?.passphrase, null);
   if (passphrase === null && (subject.type === 'cluster' || given.type !== 'peer')) {
     throw new PlatformError(
       'invalid_params',
@@ -111,7 +112,7 @@ async function set(request: ApiRequest, asked: Asked): Promise<Reply<BackupSched
     target,
     cron,
     zone,
-    keep: changedSetting(asked.keep, before?.keep, DEFAULT_POLICY.keep),
+    keep: changedSetting(asked.keep, former?.keep, DEFAULT_POLICY.keep),
     passphrase,
     isEnded: false,
     ...leftOut(request, asked, before),
@@ -123,18 +124,18 @@ async function set(request: ApiRequest, asked: Asked): Promise<Reply<BackupSched
   const versions = isVersioned
     ? [`The bucket keeps deleted files, so --keep frees no space. ${VERSIONS_HINT}`]
     : [];
+  const undo = `To prevent that, undo this change before then${before?.keep === schedule.keep ? '' : `, with --keep ${before?.keep}`}`;
+  const loss = deleted === null ? [] : [`${deleted}. ${undo}`];
+  const deletions = isSpared(request.view(), target)
+    ? [[`No old backups are deleted there yet. ${SPARED_HINT}`, ...loss].join('. After that, the ')]
+    : loss.map((text) => `The ${text}`);
   return created({
     ...backupScheduleResource(request.view(), schedule),
     notes: [
-      ...(deleted === null
-        ? []
-        : [
-            `The ${deleted}. To prevent that, undo this change before then${before?.keep === schedule.keep ? '' : `, with --keep ${before?.keep}`}`,
-          ]),
+      ...deletions,
       ...passphraseNotes(request.view(), before, schedule),
       ...notes,
       ...versions,
-      ...(isSpared(request.view(), target) ? [`No old backups are deleted there yet. ${SPARED_HINT}`] : []),
       ...policyNotes(request.view(), schedule),
       ...packedTwice(request.view(), schedule),
     ],

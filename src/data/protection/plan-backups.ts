@@ -18,6 +18,7 @@ import { homeOf } from '../../ledger/volumes/home-of.ts';
 import { coveringSchedules, runsWith } from '../../ledger/backups/cluster-cover.ts';
 import { type DataSubject, dynosOn, type Finding, isNew, isOfServer, liveHost, type Sight } from './sight.ts';
 import { daysKept, nightlyRuns } from '../backups/nightly-runs.ts';
+import { isSpared } from '../../ledger/backups/spared-targets.ts';
 import { shortenedRetention } from '../backups/shortened-retention.ts';
 import { standingOf } from '../../ledger/backups/proofs.ts';
 
@@ -201,8 +202,9 @@ function change({ view, now }: Sight, subject: DataSubject, wanted: BackupSchedu
   const { schedule, deleted } = wanted.isEnded
     ? { schedule: wanted, deleted: null }
     : shortenedRetention(view, wanted, now);
+  const its = isSpared(view, wanted.target) ? 'Once you let it delete old backups, its' : 'Its';
   const text = schedule.isEnded
     ? `gets no more backups to ${place}`
-    : `gets backups to ${place}, and keeps ${schedule.keep}${deleted === null ? '' : `. Its ${deleted}`}`;
+    : `gets backups to ${place}, and keeps ${schedule.keep}${deleted === null ? '' : `. ${its} ${deleted}`}`;
   return { tag: 'write', subject, text, command: { type: 'backup.schedule', schedule, isByPolicy: true } };
 }

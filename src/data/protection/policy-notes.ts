@@ -1,9 +1,24 @@
-import type { BackupSchedule } from '../../ledger/backups/backup-types.ts';
-import { backupSubjectText } from '../../ledger/backups/describe-backup.ts';
+import { dequal } from 'dequal';
+import { activeBackupSchedules } from '../../ledger/backups/backup-duties.ts';
+import type { BackupSchedule, BackupSubject, BackupTarget } from '../../ledger/backups/backup-types.ts';
+import { backupSubjectText, isSamePlace } from '../../ledger/backups/describe-backup.ts';
 import { backupChoice } from '../../ledger/protection/opt-outs.ts';
 import { policyOf } from '../../ledger/protection/policy.ts';
 import type { View } from '../../ledger/view.ts';
 import { outsideModel } from './backup-targets.ts';
+
+/** The policy's schedule whose settings a user's new one takes over. A passphrase stays with its target. */
+export function replacedSchedule(
+  view: View,
+  subject: BackupSubject,
+  target: BackupTarget,
+): BackupSchedule | undefined {
+  if (subject.type === 'cluster') return undefined;
+  const all = activeBackupSchedules(view).filter(
+    (each) => each.isInherited === true && dequal(each.subject, subject),
+  );
+  return all.find((each) => isSamePlace(each.target, target)) ?? (all[0] && { ...all[0], passphrase: null });
+}
 
 /** What the policy does because a user has just set or ended this schedule. */
 export function policyNotes(view: View, { subject, target, isEnded }: BackupSchedule): readonly string[] {

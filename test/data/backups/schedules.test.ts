@@ -160,6 +160,20 @@ test('a change names the backups that it deletes, and leaves time to undo it', (
   ]);
 });
 
+test('a change also names the last whole backup of a folder, which goes once its mount is back', () => {
+  const { view, schedule } = afterRuns([0, 24, 48]);
+  const disk = [{ path: 'disk', bornAt: 1 }];
+  const runs = view.backups.runs.map((run, at) => {
+    const folder = at === 0 ? { mounts: [], lostMounts: disk, unread: 1 } : { mounts: disk };
+    const file = { ...FILE, snapshots: { folders: [{ name: 'lib', ...folder }] } };
+    return { ...run, file, error: at === 0 ? 'A mount is gone' : null };
+  });
+  const partial = { ...view, backups: { ...view.backups, runs }, backedUpFolders: new Map([['lib', 'on']]) };
+  expect(shortenedRetention(partial as never, { ...schedule, keep: 1 }, AT + 50 * HOUR).deleted).toMatch(
+    /^next backup deletes up to 3 backups: run2 .*run1 .*run0/,
+  );
+});
+
 test('the policy keeps an omitted setting, and gives an empty one its default', () => {
   const before = { ...DEFAULT_POLICY, keep: 30, cron: '0 5 * * *', zone: 'Asia/Tokyo' };
   expect(changedPolicy(before, { cron: null })).toEqual({ ...before, cron: '0 3 * * *' });

@@ -6,6 +6,7 @@ import { DEFAULT_POLICY } from '../../../src/ledger/protection/policy.ts';
 import { outsideModel } from '../../../src/data/protection/backup-targets.ts';
 import { resetChoices } from '../../../src/data/protection/choices.ts';
 import { planBackups } from '../../../src/data/protection/plan-backups.ts';
+import { replacedSchedule } from '../../../src/data/protection/policy-notes.ts';
 import { Room } from '../../../src/data/protection/room.ts';
 import { appId, sealed } from '../../ledger/builders.ts';
 import { app, Scene } from './scene.ts';
@@ -59,6 +60,16 @@ test('a backup expires only if the policy made it, nothing needs it, and sound n
   expect(Object.keys(doubts).filter((name) => expires(doubts[name]!))).toEqual([]);
   scene.off.add(1);
   expect(expires({})).toBe(false);
+});
+
+test("a user's schedule takes over the settings of the policy's, also for another target", () => {
+  const scene = new Scene(2);
+  scene.ledger.run({ type: 'protection.set', policy: { ...DEFAULT_POLICY, keep: 14 } });
+  const { target } = scene.settle().schedules[0]!;
+  const { view } = scene.ledger;
+  for (const place of [target, { type: 'site', name: 'mum' } as const])
+    expect(replacedSchedule(view, subject, place)).toMatchObject({ keep: 14, passphrase: null });
+  expect(replacedSchedule(view, { ...subject, name: 'other' }, target)).toBeUndefined();
 });
 
 test('backups avoid a bad disk, and then leave the host of the data for good', () => {
