@@ -150,7 +150,7 @@ function printData(screen: Screen, all: readonly DataResource[]): void {
   screen.heading('Not in the backups');
   for (const folder of folders)
     screen.line(
-      `The ${describeSubject(folder)}. To include it: ${screen.completed(`kith folders:add ${folder.name} --backup`)}`,
+      `The ${describeSubject(folder)}. To include it: ${screen.completed(`${folder.add_command ?? `kith folders:add ${folder.name}`} --backup`)}`,
     );
 }
 

@@ -71,6 +71,7 @@ function AllBackups({ overview }: Props): VNode {
   return (
     <>
       <WholeCluster overview={overview} />
+      <HostFolders />
       <Schedules />
       <Backups overview={overview} />
     </>

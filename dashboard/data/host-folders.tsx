@@ -13,8 +13,10 @@ import { Changed, Notice } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
 import { WHILE_COPYING } from './limits.ts';
 
-export function HostFolders(): VNode | null {
-  const folders = useResource('/kith/folders').data ?? [];
+/** With `app`, only the folders that it mounts. */
+export function HostFolders({ app }: { readonly app?: string }): VNode | null {
+  const all = useResource('/kith/folders').data ?? [];
+  const folders = all.filter(({ apps }) => app === undefined || apps.some(({ id }) => id === app));
   if (folders.length === 0) return null;
   return (
     <Section title="Host folders">
@@ -36,10 +38,10 @@ export function HostFolders(): VNode | null {
         empty=""
         columns={{
           Folder: ({ name }) => name,
-          Hosts: ({ name, hosts }) =>
+          Hosts: ({ name, hosts, add_command: command }) =>
             hosts.length === 0 ? (
               <>
-                None. Run <code>{`kith folders:add ${name} PATH`}</code>
+                None. Run <code>{command ?? `kith folders:add ${name} PATH`}</code>
               </>
             ) : (
               hosts.map(({ peer, path, state }) => (

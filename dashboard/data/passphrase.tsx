@@ -15,7 +15,7 @@ export function NewPassphrase({ isOptional = false }: { readonly isOptional?: bo
         type="password"
         autocomplete="new-password"
         isOptional={isOptional}
-        hint={`At least 12 characters. Keep it outside the cluster: you need it if all hosts are lost.${isOptional ? ' Only an existing schedule needs none.' : ''}`}
+        hint={`At least 12 characters. Keep it outside the cluster: you need it if all hosts are lost.${isOptional ? ' If you are changing a schedule, leave this empty to keep its passphrase.' : ''}`}
       />
       <Field
         label="Repeat the passphrase"

@@ -74,9 +74,11 @@ export function PutBack({ copy, app }: { readonly copy: OtherCopyResource; reado
       <p>
         {kind === 'dump'
           ? `This overwrites ${plainWords(subject)}. Its present data stays in the trash for a week.`
-          : copy.dyno !== undefined
-            ? `This puts the data into a new volume of ${app}, where it stays. The app restarts. What its dynos have written since goes to the trash.`
-            : `This puts them back into ${plainWords(subject)}. The app may stop for a moment. What it has there now stays in the trash for a week.`}
+          : copy.volume_in_place !== undefined
+            ? `${app} now has the volume "${copy.volume_in_place}" in the place of this data, and Restore does not overwrite it. If the copy has other folders, they get new volumes, and the app restarts.`
+            : copy.dyno !== undefined
+              ? `This puts the data into a new volume of ${app}, where it stays. The app restarts. What its dynos have written since goes to the trash.`
+              : `This puts them back into ${plainWords(subject)}. The app may stop for a moment. What it has there now stays in the trash for a week.`}
       </p>
       {kind === 'dump' && <NoTrash />}
     </DialogButton>

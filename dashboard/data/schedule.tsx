@@ -77,8 +77,8 @@ export function Schedule(props: Props): VNode {
         placeholder="As before, or else 7"
       />
       <p class="muted">
-        The first backup starts now. If a schedule has the same target, this changes it, and empty fields keep
-        their values.
+        A new schedule makes its first backup now. If a schedule has the same target, this only changes it,
+        and empty fields keep their values.
         {subject.type === 'cluster' && ' Dynos that mount a volume may stop while it is packed.'}
       </p>
     </DialogButton>

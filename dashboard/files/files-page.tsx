@@ -3,7 +3,7 @@ import { decodeRaw } from '../../src/api/files/raw-path.ts';
 import { useResource } from '../lib/resource.ts';
 import { appLink } from '../lib/route.ts';
 import { Title } from '../parts/basics.tsx';
-import { Loaded } from '../parts/notice.tsx';
+import { Loaded, Notice } from '../parts/notice.tsx';
 import type { PageProps } from '../props.ts';
 import { Folder } from './folder.tsx';
 import { kindOf, Sources } from './sources.tsx';
@@ -41,6 +41,13 @@ export function FilesPage({ route, overview }: PageProps): VNode {
               {source.created_at !== null && ` · ${formatMoment(source.created_at)}`}
             </p>
           </div>
+          {source.missing_mounts?.map((path) => (
+            <Notice
+              key={path}
+              tone="warning"
+              message={`This backup lacks the files of the mount "${path}". An older one may have them.`}
+            />
+          ))}
           <Folder key={route.tab} source={source} path={decodeRaw(route.tab)} apps={overview.apps} />
         </>
       )}

@@ -202,8 +202,11 @@ describe('a mount inside the folder', { tags: ['root'] }, () => {
     for (const _ of [1, 2, 3]) expect((await backUp()).error).toContain('the mount "my disk"');
     expect((await folder()).missing_mounts).toEqual(['my disk']);
     const { stdout } = await ash.tryKith(['doctor']);
-    expect(stdout).toContain("--forget-mount 'my disk'");
+    expect(stdout).toMatch(/is partial: .*--forget-mount 'my disk'/);
     expect(stdout).toMatch(/Would the host folder photos survive\?[^=]*A deletion: Partly/);
+    expect(await ash.call(`/kith/file-sources/backup.${await lastId()}.folder.photos`)).toMatchObject({
+      missing_mounts: ['my disk'],
+    });
     expect(await ash.kith(['backups', '--find', 'wedding'])).toContain(whole);
   });
 
@@ -211,6 +214,7 @@ describe('a mount inside the folder', { tags: ['root'] }, () => {
     fs.rmSync(at('.marker'));
     const done = await ash.tryKith(['backups:restore', whole, '--folder', 'photos']);
     expect(done).toMatchObject({ status: 1, stderr: expect.stringContaining('Could not restore "my disk"') });
+    expect(done.stderr).toMatch(/\.\.\. incomplete\n[^]*is not now\. Mount a disk[^]*--path PATH -o FILE/);
     expect([fs.existsSync(at('.marker')), fs.readdirSync(point)]).toEqual([true, []]);
     const { stderr } = await ash.tryKith(['backups:restore', await lastId(), '--folder', 'photos']);
     expect(stderr).toContain(`${whole} --folder photos --path 'my disk'`);

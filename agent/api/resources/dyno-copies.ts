@@ -56,8 +56,8 @@ export async function restoreDynoCopy(
   });
   const hints = held.map(({ part, volume }) =>
     fitsInto(volume, part)
-      ? `Volume ${volume.name} is in the place of ${describeData([part])}. To replace its files, which then go to the trash: ${restoreCommand(id, app.name, volume.name)}`
-      : `Volume ${volume.name} is mounted above ${describeData([part])}. ${toRead(id)}`,
+      ? `The volume "${volume.name}" is in the place of ${describeData([part])}. To replace its files, which then go to the trash: ${restoreCommand(id, app.name, volume.name)}`
+      : `The volume "${volume.name}" is mounted above ${describeData([part])}. ${toRead(id)}`,
   );
   const free = parts.filter((part) => held.every((each) => each.part !== part));
   if (free.length === 0) throw refusal(id, 'that would overwrite a volume', hints.join('\n'));

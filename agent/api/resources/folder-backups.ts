@@ -12,9 +12,15 @@ import type { FileSearchResource, FoundFileResource } from '../../../src/api/fil
 import { comparedWith, missingFirst, VERSIONS_MAX } from '../../../src/api/files/file-versions.ts';
 import { decodeRaw } from '../../../src/api/files/raw-path.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
-import { howToRefill, mountsText, rememberedMounts } from '../../../src/data/backups/folder-mounts.ts';
+import { rememberedMounts } from '../../../src/data/backups/folder-mounts.ts';
+import { howToRefill, mountsText } from '../../../src/ledger/folders/mount-advice.ts';
 import { forgottenMounts, isForgotten, missingMounts } from '../../../src/ledger/folders/forgotten-mounts.ts';
-import { folderStates, hostOfFolder, whyNoFolderBackups } from '../../../src/data/backups/folder-rules.ts';
+import {
+  folderStates,
+  hostOfFolder,
+  howToPlace,
+  whyNoFolderBackups,
+} from '../../../src/data/backups/folder-rules.ts';
 import { mustFindFolder } from '../../../src/dynos/folders/mount-rules.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import { shortBackupId } from '../../../src/ledger/backups/describe-backup.ts';
@@ -47,8 +53,12 @@ export async function chooseBackups(
   const folder = folderResource(request.view(), request.peers(), name);
   const expiry =
     folder.last_backup == null ? null : `The backups that have "${name}" expire as new ones are made`;
-  const warning = isOn ? whyNoFolderBackups(request.view()) : expiry;
-  return ok({ ...folder, warnings: warning === null ? [] : [warning] });
+  const hostless =
+    folder.hosts.length > 0
+      ? null
+      : `The folder "${name}" has no host, so backups are partial until you run ${howToPlace(request.view(), name)}`;
+  const warnings = isOn ? [whyNoFolderBackups(request.view()), hostless] : [expiry];
+  return ok({ ...folder, warnings: warnings.filter((each) => each !== null) });
 }
 
 /** Also forgets the mounts inside that one. */
@@ -113,7 +123,7 @@ export async function restoreFolder(
   const host = hostOfFolder(view, request.peers(), name);
   if ('obstacle' in host)
     throw new PlatformError('unavailable', host.obstacle, {
-      hint: `Mount its disk, or give it another place with \`kith folders:add ${name} PATH\``,
+      hint: `Mount its disk, or give it another place with ${howToPlace(view, name)}`,
     });
   const asked = { name, snapshot: backup.snapshot.id, path, overwrites: overwrite };
   const done = await request.api.backups.folders.restore(host.peer, asked);

@@ -105,6 +105,7 @@ export async function restoreFolder(
         .post(url, { backup, path, overwrite }, { timeoutMs: COPY_MS })
         .finally(() => (over.isOver = true));
     },
+    (result) => (restoreFailure(result) === null ? 'done' : 'incomplete'),
   );
   for (const warning of done.warnings) screen.warn(warning);
   if (screen.isJson) screen.json(done);
@@ -112,7 +113,7 @@ export async function restoreFolder(
   const failure = restoreFailure(done);
   if (failure !== null)
     throw new CliError(failure, {
-      hint: `To get one of them, run \`kith backups:download ${backup} --folder ${folder} --path PATH\``,
+      hint: `To get one of them, run \`kith backups:download ${backup} --folder ${folder} --path PATH -o FILE\``,
     });
   if (!screen.isJson && !overwrite && path !== undefined && done.added === 0 && done.warnings.length === 0)
     screen.note('To replace the files that are there, add --overwrite');
@@ -147,7 +148,9 @@ export function printFolders(screen: Screen, folders: readonly FolderResource[])
     ]);
   });
   screen.table(['Folder', 'Host', 'Path', 'On', 'State', 'Apps', 'Backup'], rows);
-  for (const { name, missing_mounts: missing = [] } of folders)
+  for (const { name, add_command: command, missing_mounts: missing = [] } of folders) {
+    if (command !== undefined) screen.warn(`${name} has no host. Mount its disk, then run \`${command}\``);
     for (const path of missing)
       screen.warn(`The last backup of ${name} lacks the mount "${visibleText(path)}". See \`kith doctor\``);
+  }
 }

@@ -19,6 +19,7 @@ import { isoTime } from '../time.ts';
 import { standingsOf } from '../../ledger/backups/proofs.ts';
 import { type ProofResource, proofResource } from './proof.ts';
 import type { PeerId } from '../../ids.ts';
+import { advisedError } from '../../ledger/folders/mount-advice.ts';
 import { isSpared } from '../../ledger/backups/spared-targets.ts';
 
 /** Carries a passphrase as base64 of its UTF-8, in requests whose body is a file or absent. */
@@ -104,7 +105,7 @@ export function backupResource(
     schedule: schedule.id,
     ...aboutBackup(view, schedule.subject, location),
     status: file === null ? 'failed' : stored,
-    error,
+    error: advisedError(view, run) ?? error,
     ...(note !== null && { note }),
     file: file?.name ?? null,
     bytes: file?.bytes ?? null,

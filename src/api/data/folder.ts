@@ -1,3 +1,4 @@
+import { addAgainCommand } from '../../ledger/folders/add-again-command.ts';
 import { missingMounts } from '../../ledger/folders/forgotten-mounts.ts';
 import { stateOn } from '../../lib/reports/folder-state.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
@@ -27,6 +28,8 @@ export type FolderResource = {
   readonly last_backup?: { readonly id: string; readonly created_at: string; readonly bytes: number } | null;
   /** The mounts inside the folder that this backup lacks, relative to the folder. Absent if there are none. */
   readonly missing_mounts?: readonly string[];
+  /** For a host folder whose hosts were all removed, the command that adds it again with its former path. */
+  readonly add_command?: string;
   /** Only when the folder is added or changed. */
   readonly warnings?: readonly string[];
 };
@@ -73,6 +76,7 @@ export function folderResource(view: View, peers: readonly PeerStatus[], name: s
     .sort((a, b) => (a.peer.name < b.peer.name ? -1 : 1));
   const [last] = folderBackups(view, name);
   const missing = last === undefined ? [] : missingMounts(view, last.snapshot);
+  const command = addAgainCommand(view, name);
   return {
     name,
     hosts,
@@ -83,6 +87,7 @@ export function folderResource(view: View, peers: readonly PeerStatus[], name: s
         ? null
         : { id: shortBackupId(last.run), created_at: isoTime(last.run.at), bytes: last.snapshot.bytes },
     ...(missing.length > 0 && { missing_mounts: missing }),
+    ...(command !== null && { add_command: command }),
   };
 }
 

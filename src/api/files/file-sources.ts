@@ -31,6 +31,8 @@ export type BackupSource = Omit<Common, 'app'> & {
   readonly copy: Exclude<SavedCopy, { kind: 'trash' }>;
   /** Set in a backup of the cluster. */
   readonly volume: VolumeId | null;
+  /** For a host folder, the mounts inside it that the backup lacks. */
+  readonly lostMounts?: readonly string[];
 };
 export type DiskSource = Common & {
   readonly kind: Exclude<FileSourceResource['kind'], 'backup'>;
@@ -63,7 +65,7 @@ export function recordedSources(view: View, present: Present): readonly FileSour
 }
 
 function folderSource(backup: FolderBackup): BackupSource {
-  const { name } = backup.snapshot;
+  const { name, lostMounts } = backup.snapshot;
   const copy = scheduledCopy(backup);
   return {
     id: `backup.${copy.id}.folder.${name}`,
@@ -73,6 +75,7 @@ function folderSource(backup: FolderBackup): BackupSource {
     at: copy.at,
     copy,
     volume: null,
+    ...(lostMounts && { lostMounts: lostMounts.map(({ path }) => path) }),
   };
 }
 
@@ -176,6 +179,7 @@ export function fileSourceResource(view: View, source: FileSource): FileSourceRe
     app: app === undefined ? NO_APP : { ...appRef(app), destroyed: app.destroyed },
     volume: name,
     ...(source.app === null && { host_folder: name }),
+    ...(source.kind === 'backup' && source.lostMounts && { missing_mounts: source.lostMounts }),
     location:
       source.kind === 'backup'
         ? backupTargetText(view, source.copy.location)

@@ -28,6 +28,8 @@ export type FileSourceResource = {
   readonly volume: string;
   /** Set for a host folder, whose name is also in `volume`. `app` then mounts it, or has an empty id and name. */
   readonly host_folder?: string;
+  /** The mounts inside a host folder that this backup lacks. Absent if there are none. */
+  readonly missing_mounts?: readonly string[];
   readonly location: string;
   /** When it was saved or set aside. Null for a volume. */
   readonly created_at: string | null;

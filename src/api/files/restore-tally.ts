@@ -78,11 +78,20 @@ export function failedCount({ counts }: Tally): number {
   return SKIP_REASONS.reduce((sum, reason) => sum + (reason in FAILURES ? (counts[reason] ?? 0) : 0), 0);
 }
 
-export function* warningsOf({ skipped, counts, strays, inUse, unlinked }: Tally): Generator<string> {
+/** @param adviceOn what to do about a bare mount point */
+export function* warningsOf(
+  { skipped, counts, strays, inUse, unlinked }: Tally,
+  adviceOn: (mount: string) => readonly string[] = () => [],
+): Generator<string> {
   for (const [reason, group] of Map.groupBy(skipped, (each) => each.reason)) {
     const paths = group.map(({ path }) => path);
     const verb = reason in FAILURES ? 'Could not restore' : 'Skipped';
-    yield `${verb} ${named(paths, counts[reason] ?? 0)}. ${{ ...CHOICES, ...FAILURES }[reason]}`;
+    const advice = reason === 'unmounted' ? paths.slice(0, NAMED_MAX).flatMap(adviceOn) : [];
+    yield [
+      `${verb} ${named(paths, counts[reason] ?? 0)}`,
+      { ...CHOICES, ...FAILURES }[reason],
+      ...advice,
+    ].join('. ');
   }
   if (strays.length > 0)
     yield `Journals of missing databases would have damaged the restored ones. They are now ${named(strays.map(shownOf), strays.length)}`;

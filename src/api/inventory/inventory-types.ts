@@ -24,6 +24,8 @@ export type DataResource = {
   readonly peer: PeerRef | null;
   /** For a host folder, whether an admin has turned its backups on. */
   readonly backups?: boolean;
+  /** For a host folder whose hosts were all removed, the command that adds it again with its former path. */
+  readonly add_command?: string;
   readonly last_backup: { readonly created_at: string; readonly location: string } | null;
   /** The last test restore that passed. `sampled` means that it restored only a part of the files. */
   readonly last_verified: { readonly tested_at: string; readonly sampled: boolean } | null;

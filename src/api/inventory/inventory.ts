@@ -19,6 +19,7 @@ import type { Addon } from '../../ledger/addons/addon-types.ts';
 import { copiesOf } from '../../ledger/backups/copies.ts';
 import { folderSchedules } from '../../ledger/backups/folder-backups.ts';
 import type { RecordedCopy } from '../../ledger/backups/copy-types.ts';
+import { addAgainCommand } from '../../ledger/folders/add-again-command.ts';
 import { unkeptPaths } from '../../lib/reports/unkept-data.ts';
 import { visibleText } from '../../lib/text/visible-text.ts';
 import { unkeptDynos, unkeptName } from '../data/unkept.ts';
@@ -122,10 +123,12 @@ function folderData(survey: Survey, app: AppRef, name: string): DataResource {
   const { view } = survey;
   const holding = folderHolding(survey, name);
   const isOn = view.backedUpFolders?.has(name) === true;
+  const command = addAgainCommand(view, name);
   const data = {
     ...dataResource(survey, holding, `${app.id}/${name}`, app),
     type: 'folder',
     backups: isOn,
+    ...(command !== null && { add_command: command }),
   } as const;
   const deadHost = folderAfterDeadHost(survey, holding);
   if (holding.copies.length > 0) return { ...data, dead_host: deadHost };

@@ -5,16 +5,10 @@
  */
 import type { PeerId } from '../../ids.ts';
 import type { FolderSnapshot } from '../../ledger/backups/backup-types.ts';
-import { shortBackupId } from '../../ledger/backups/describe-backup.ts';
 import { folderBackups } from '../../ledger/backups/folder-backups.ts';
 import { type InnerMount, MOUNTS_MAX } from '../../ledger/folders/folder-types.ts';
 import { distinctMounts, isForgotten } from '../../ledger/folders/forgotten-mounts.ts';
 import type { View } from '../../ledger/view.ts';
-import { listSome } from '../../lib/text/list-some.ts';
-import { shellQuote } from '../../lib/text/shell-quote.ts';
-import { visibleText } from '../../lib/text/visible-text.ts';
-
-const SHOWN_LENGTH_MAX = 150;
 
 export type ExpectedMount = InnerMount & {
   /** Another host of the folder saw it. This one may reach the same files through a single share. */
@@ -92,33 +86,6 @@ export function bareMountPoints(
   return judgeMounts(expected, seen)
     .lost.map(({ path }) => path)
     .filter((path) => seen.find((each) => each.path === path)?.kind == null);
-}
-
-/** The command that restores a mount from the last backup that has it, or null. */
-export function howToRefill(view: View, name: string, path: string): string | null {
-  const last = folderBackups(view, name).find(({ snapshot }) => hasMount(snapshot, path));
-  if (last === undefined) return null;
-  return `\`kith backups:restore ${shortBackupId(last.run)} --folder ${name} --path ${asWord(path)}\``;
-}
-
-export function howToForget(name: string, path: string, isInFstab: boolean): string {
-  return `${isInFstab ? 'remove it from /etc/fstab, and ' : ''}run \`kith folders:add ${name} --forget-mount ${asWord(path)}\``;
-}
-
-export function hasMount({ mounts = [] }: FolderSnapshot, path: string): boolean {
-  return mounts.some((each) => each.path === path);
-}
-
-/** `the mount "photos"`, or `the mounts "a", "b"`. */
-export function mountsText(paths: readonly string[]): string {
-  const names = paths.map((path) => `"${visibleText(path.slice(0, SHOWN_LENGTH_MAX))}"`);
-  return `the ${paths.length === 1 ? 'mount' : 'mounts'} ${listSome(names, 3)}`;
-}
-
-function asWord(path: string): string {
-  return /^\w[\w./-]*$/.test(path)
-    ? path
-    : shellQuote(visibleText(path.startsWith('-') ? `./${path}` : path));
 }
 
 /** The outer ones come first. */

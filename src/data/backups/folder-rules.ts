@@ -9,7 +9,9 @@ import type { View } from '../../ledger/view.ts';
 import { isWithin } from '../../lib/limits/mount-paths.ts';
 import { stateText } from '../../lib/reports/folder-state-text.ts';
 import { stateOn } from '../../lib/reports/folder-state.ts';
-import { expectedMounts, hasMount, howToRefill, mountsText } from './folder-mounts.ts';
+import { expectedMounts } from './folder-mounts.ts';
+import { hasMount, howToRefill, mountsText } from '../../ledger/folders/mount-advice.ts';
+import { addAgainCommand } from '../../ledger/folders/add-again-command.ts';
 import { isForgotten, missingMounts } from '../../ledger/folders/forgotten-mounts.ts';
 
 /** A folder with less than this share of its bytes is more likely a bare mount point than a tidied library. */
@@ -70,6 +72,10 @@ export function hostOfFolder(
   if (partial !== undefined) return { peer: partial.peer };
   const reasons = states.map((each) => `${stateText(each.state)} on "${view.members.get(each.peer)?.name}"`);
   return { obstacle: `The folder "${name}" ${reasons.join(', and ') || 'has no host'}` };
+}
+
+export function howToPlace(view: View, name: string): string {
+  return `\`${addAgainCommand(view, name) ?? `kith folders:add ${name} PATH`}\``;
 }
 
 export function lacksFolder(view: View, peers: readonly PeerStatus[], schedule: BackupSchedule): boolean {
@@ -159,12 +165,13 @@ export function howToFill(view: View, name: string): string | null {
 
 /** After a restore of the cluster. An empty folder may be a bare mount point, so only an admin starts to fill one. */
 export function folderRestoreNotes(view: View): readonly string[] {
-  return [...(view.backedUpFolders?.keys() ?? [])].map((name) => {
-    const [[host, { path }] = [null, { path: 'PATH' }]] = view.folders.get(name) ?? [];
+  return [...new Set([...(view.backedUpFolders?.keys() ?? []), ...view.folders.keys()])].map((name) => {
+    const [host = null] = view.folders.get(name)?.keys() ?? [];
     const mounts = host === null ? [] : expectedMounts(view, name, host).map((each) => each.path);
     const disks = mounts.length === 0 ? 'its disk' : `its disk, with ${mountsText(mounts)} inside it`;
     const fill = howToFill(view, name);
-    const add = `The host folder "${name}" was not restored, and its apps wait for it. Mount ${disks}, then run \`kith folders:add ${name} ${path}\``;
+    const add = `The host folder "${name}" was not restored, and its apps wait for it. Mount ${disks}, then run ${howToPlace(view, name)}`;
+    if (view.backedUpFolders?.has(name) !== true) return `${add}. Its backups are off`;
     return fill === null
       ? `${add}. This target has no backup of it`
       : `${add}. If files are missing there, also ${fill}`;

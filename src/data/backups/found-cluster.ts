@@ -4,7 +4,7 @@ import { activeBackupSchedules } from '../../ledger/backups/backup-duties.ts';
 import type { BackupFile } from '../../ledger/backups/backup-types.ts';
 import { snapshotBytes } from '../../ledger/backups/snapshots.ts';
 import type { View } from '../../ledger/view.ts';
-import { mountsText } from './folder-mounts.ts';
+import { lostMountsFault } from '../../ledger/folders/mount-advice.ts';
 import type { FoundBackup } from './inherit-target.ts';
 import { allVolumes, isAmong, missingBlobs } from './obstacles.ts';
 
@@ -39,7 +39,10 @@ export function foundClusterBackup(
   const lostMounts = (archive.snapshots?.folders ?? []).flatMap(({ name, lostMounts: lost = [] }) =>
     lost.length === 0
       ? []
-      : `The folder "${name}" lacks the files of ${mountsText(lost.map(({ path }) => path))}`,
+      : lostMountsFault(
+          name,
+          lost.map(({ path }) => path),
+        ),
   );
   return {
     subject: { type: 'cluster' },

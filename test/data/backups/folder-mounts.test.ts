@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { bareMountPoints, expectedMounts, judgeMounts } from '../../../src/data/backups/folder-mounts.ts';
+import { advisedError, lostMountsFault } from '../../../src/ledger/folders/mount-advice.ts';
+import { newTally, noteSkip, warningsOf } from '../../../src/api/files/restore-tally.ts';
 import { mountsInside } from '../../../src/dynos/folders/mounts-inside.ts';
 import {
   expectedBytes,
@@ -127,4 +129,34 @@ test('a backup that lacks a mount is still partial for a restored cluster', () =
   expect(foundClusterBackup(view, 0, { bytes: 1, snapshots } as never, contents).error).toContain(
     'the mount "photos"',
   );
+});
+
+test('a restored cluster gives the command that adds a folder without backups again', () => {
+  const members = new Map([['ash', { state: 'removed' }]]);
+  const view = { ...viewOf([], { path: '/srv/my lib' }), members, backedUpFolders: new Map() } as never;
+  expect(folderRestoreNotes(view)).toEqual([expect.stringContaining("`kith folders:add lib '/srv/my lib'`")]);
+});
+
+test('a partial backup has commands for each lost mount, and does not name a forgotten one', () => {
+  const errorAfter = (forgottenMounts: object[], other: string[] = []) => {
+    const snapshots = [{ mounts: [], lostMounts: [photos, films] }, { mounts: [photos, films] }];
+    const view = viewOf(snapshots, { forgottenMounts });
+    const error = [lostMountsFault('lib', ['photos', 'films']), ...other].join('. ');
+    return advisedError(view, { ...view.backups.runs[0]!, error });
+  };
+  expect(errorAfter([])).toMatch(
+    /--path photos.*--forget-mount photos.*--path films.*--forget-mount films`$/,
+  );
+  expect(errorAfter([photos])).toContain('--forget-mount films');
+  expect(errorAfter([photos])).not.toContain('photos');
+  expect(errorAfter([photos, films])).toBeNull();
+  expect(errorAfter([photos, films], ['A host is off'])).toBe('A host is off');
+});
+
+test("a restore's advice for bare mount points follows their cause", () => {
+  const tally = newTally();
+  for (const path of ['photos', 'films']) noteSkip(tally, path, 'unmounted');
+  noteSkip(tally, 'code/.git', 'repository');
+  const [first] = warningsOf(tally, (mount) => [`Mount ${mount}`]);
+  expect(first).toMatch(/is not now\. Mount photos\. Mount films$/);
 });

@@ -4,7 +4,9 @@ import { peerRef } from '../../../../src/api/peer-names.ts';
 import {
   expectedBytes,
   foldersOfSchedule,
+  folderStates,
   hostOfFolder,
+  howToPlace,
   parentOfFolder,
 } from '../../../../src/data/backups/folder-rules.ts';
 import { explain, PlatformError } from '../../../../src/errors.ts';
@@ -118,8 +120,11 @@ export class AgentFolderBackups implements FolderBackups {
     const choice = view.backedUpFolders?.get(name);
     if (choice === undefined) return { snapshot: null, faults: [] };
     const host = hostOfFolder(view, localPeer.peers(), name, schedule);
-    if ('obstacle' in host)
-      return { snapshot: null, faults: [`${host.obstacle}, so it is left out. See \`kith folders\``] };
+    if ('obstacle' in host) {
+      const hasHost = folderStates(view, localPeer.peers(), name).length > 0;
+      const hint = hasHost ? 'See `kith folders`' : `Run ${howToPlace(view, name)}`;
+      return { snapshot: null, faults: [`${host.obstacle}, so it is left out. ${hint}`] };
+    }
     const order: ReadOrder = {
       do: 'read',
       name,

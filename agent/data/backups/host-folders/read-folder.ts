@@ -10,13 +10,8 @@
  */
 import { basename, join } from 'node:path';
 import { DRAFT_PREFIX } from '../../../../src/data/backups/folder-batches.ts';
-import {
-  expectedMounts,
-  howToForget,
-  howToRefill,
-  judgeMounts,
-  mountsText,
-} from '../../../../src/data/backups/folder-mounts.ts';
+import { expectedMounts, judgeMounts } from '../../../../src/data/backups/folder-mounts.ts';
+import { howToRegain, lostMountsFault, mountsText } from '../../../../src/ledger/folders/mount-advice.ts';
 import { isForgotten } from '../../../../src/ledger/folders/forgotten-mounts.ts';
 import { hasShrunk, targetsInFolder } from '../../../../src/data/backups/folder-rules.ts';
 import { parseMounts } from '../../../../src/dynos/folders/mount-table.ts';
@@ -55,6 +50,8 @@ const MISSED_MAX = 100_000;
 /** What Kith writes into a directory of backups. */
 const OWN_NAMES = ['kith-*', '.kith-*'];
 const SHOWN_LENGTH_MAX = 150;
+/** The advice for more mounts would not fit into a run's error. */
+const ADVISED_MAX = 3;
 
 export async function readFolder(
   parts: BackupParts,
@@ -91,9 +88,11 @@ async function read(
   const expected = [...remembered, ...listed.map((path) => ({ path, bornAt: 0 }))];
   const before = judgeMounts(expected, await seeMounts(folder, expected));
   const emptied = expectedBytes > 0 ? [loss('is empty now')] : [];
+  // Without a snapshot, the run has no list of mounts to give advice from later.
+  const advice = before.lost.slice(0, ADVISED_MAX).map(({ path }) => howToRegain(view, name, path));
   const nothing = {
     snapshot: null,
-    faults: before.lost.length > 0 ? mountFaults(parts, folder, before.lost) : emptied,
+    faults: before.lost.length > 0 ? [...mountFaults(folder, before.lost), ...advice] : emptied,
   };
   if (folder.isEmpty) return nothing;
   const target = await localTarget(parts, repository);
@@ -158,21 +157,16 @@ async function read(
       (path) =>
         `The database "${visibleText(path)}" in the folder "${name}" changed each time that Kith read it, so its copy may be damaged. Switch it to WAL mode, or move it into a volume`,
     );
-  const gaps = [...mountFaults(parts, folder, lost), ...(count > 0 ? [gap] : []), ...torn];
+  const gaps = [...mountFaults(folder, lost), ...(count > 0 ? [gap] : []), ...torn];
   return { snapshot, faults: gaps.length > 0 ? gaps : shrinking };
 }
 
-function mountFaults(
-  { localPeer, name: host }: BackupParts,
-  { name, unmounted }: ReachedFolder,
-  lost: readonly InnerMount[],
-): string[] {
+function mountFaults({ name, unmounted }: ReachedFolder, lost: readonly InnerMount[]): string[] {
   const paths = lost.map(({ path }) => path);
-  const [first] = paths;
-  if (first === undefined) return [];
-  const refill = howToRefill(localPeer.view(), name, first);
+  const listed = paths.filter((path) => unmounted.includes(path));
   return [
-    `The folder "${name}" lacks the files of ${mountsText(paths)} on "${host}". Mount the disk again${refill === null ? '' : `, or fill a new one with ${refill}`}. If you removed it on purpose, ${howToForget(name, first, unmounted.includes(first))}`,
+    ...(paths.length > 0 ? [lostMountsFault(name, paths)] : []),
+    ...(listed.length > 0 ? [`To give up ${mountsText(listed)}, also edit /etc/fstab`] : []),
   ];
 }
 

@@ -25,7 +25,8 @@ import {
   type Tally,
   warningsOf,
 } from '../../../../src/api/files/restore-tally.ts';
-import { bareMountPoints, expectedMounts, howToForget } from '../../../../src/data/backups/folder-mounts.ts';
+import { bareMountPoints, expectedMounts } from '../../../../src/data/backups/folder-mounts.ts';
+import { howToForget } from '../../../../src/ledger/folders/mount-advice.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { FolderRestore, RestoredFiles } from '../../../../src/interfaces/folder-backups.ts';
 import type { FolderBackup } from '../../../../src/ledger/backups/folder-backups.ts';
@@ -91,19 +92,18 @@ export async function restoreFolder(
   }).catch((error: unknown) => Promise.reject(folderFailure(parts, name, folder.root, error)));
   const { added, replaced, bytes, skipped, unowned } = tally;
   const warnings = [
-    ...warningsOf(tally),
+    ...warningsOf(tally, (mount) =>
+      bare.includes(mount)
+        ? [
+            `Mount a disk at "${visibleText(mount)}", and restore again. To put its files on the folder's own disk instead, first ${howToForget(name, mount, folder.unmounted.includes(mount))}`,
+          ]
+        : [],
+    ),
     ...torn.missing.map(
       (each) =>
         `The database "${visibleText(shownOf(each))}" changed while this backup read it. If it is damaged, restore it from an older backup with --path and --overwrite`,
     ),
   ];
-  const first = bare.find((each) =>
-    skipped.some((skip) => skip.reason === 'unmounted' && skip.path === each),
-  );
-  if (first !== undefined)
-    warnings.push(
-      `Mount a disk at "${visibleText(first)}", and restore again. To put its files on the folder's own disk instead, first ${howToForget(name, first, folder.unmounted.includes(first))}`,
-    );
   if (unowned > 0 || (added + replaced > 0 && !mayChangeOwners()))
     warnings.push(
       `The agent on "${parts.name}" may not set owners there, so check who owns the restored files`,

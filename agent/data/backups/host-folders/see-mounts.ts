@@ -1,5 +1,6 @@
 import { join } from 'node:path';
-import { mountsText, type SeenPoint } from '../../../../src/data/backups/folder-mounts.ts';
+import { type SeenPoint } from '../../../../src/data/backups/folder-mounts.ts';
+import { mountsText } from '../../../../src/ledger/folders/mount-advice.ts';
 import { IN_MEMORY, parseMounts } from '../../../../src/dynos/folders/mount-table.ts';
 import { mountsInside } from '../../../../src/dynos/folders/mounts-inside.ts';
 import { PlatformError } from '../../../../src/errors.ts';

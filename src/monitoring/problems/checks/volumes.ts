@@ -8,6 +8,7 @@ import { listNames } from '../../../api/survival/describe-loss.ts';
 import { hostLosses, sceneOf } from '../../../api/survival/host-losses.ts';
 import { hostCount, isAlive, liveCopyOf } from '../../../api/survival/live-copy.ts';
 import { takeoverOf } from '../../../api/survival/takeover.ts';
+import { advisedError } from '../../../ledger/folders/mount-advice.ts';
 import { followCommand, PROVIDER_VAR } from '../../../lib/databases/servers.ts';
 import type { PeerStatus } from '../../../interfaces/local-peer.ts';
 import { findAddonById } from '../../../ledger/addons/attachments.ts';
@@ -207,14 +208,20 @@ export function* backupProblems(
     if (holder?.state === 'removed') yield problem('backup_target_removed', given);
     if (target.type === 'site' && findBackupSite(view, target.name) === undefined)
       yield problem('backup_site_removed', { id, backup: given.backup, site: target.name });
-    if (last?.error != null) {
+    const error = last === undefined ? null : advisedError(view, last);
+    if (last !== undefined && error !== null) {
       const isRetried = damage === null && mayMend(view, peers, last);
       // After a takeover, the failure stays with the dead home until the next attempt.
       const sources = sourcesOf(view, servers, schedule).flatMap(({ volume }) =>
         isRetried ? [writerOf(volume), homeOf(view, volume)] : [writerOf(volume)],
       );
       yield {
-        ...problem('backup_failed', { ...given, why: last.error, mayMend: isRetried }),
+        ...problem('backup_failed', {
+          ...given,
+          why: error,
+          mayMend: isRetried,
+          isPartial: last.file !== null,
+        }),
         awaits: holder === undefined ? sources : [...sources, holder.peer],
       };
     }

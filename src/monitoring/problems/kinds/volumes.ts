@@ -304,10 +304,14 @@ export const VOLUME_KINDS = {
       backup,
       why,
       mayMend,
-    }: Given<'id' | 'backup' | 'why', { hosts: readonly string[]; mayMend?: boolean }>) => ({
+      isPartial,
+    }: Given<
+      'id' | 'backup' | 'why',
+      { hosts: readonly string[]; mayMend?: boolean; isPartial?: boolean }
+    >) => ({
       about: id,
       ...(mayMend === true && { holdMs: RETRIES_MS }),
-      what: `${backup} failed`,
+      what: `${backup} ${isPartial === true ? 'is partial' : 'failed'}`,
       why,
       hint: `Fix the cause, then run \`kith backups:run ${id}\``,
       remedy: { type: 'run_backup', schedule: id },
