@@ -21,15 +21,19 @@ export async function withTrash(
 ): Promise<readonly string[]> {
   if (!trash) return restore({});
   let trashed: Trashed | undefined;
+  let isRolledBack = false;
   const warnings = await restore({
     beforeChange: async () => void (trashed = await trashReplaced(request, addon, signal)),
-    async afterRollback(): Promise<void> {
-      if (trashed === undefined) return;
+    afterRollback: async () => void (isRolledBack = true),
+  }).catch(async (error: unknown) => {
+    // Only now, because the dump may outlast the load.
+    if (isRolledBack && trashed !== undefined) {
       const { copy, stored } = trashed;
       const command = { type: 'addon.replace', app: addon.app, addon: addon.id, copy, stored: null } as const;
       // The load's error matters more, and an entry that stays expires in a week.
       await recordDeletion(request.api, request.command(command), [stored.archive]).catch(() => null);
-    },
+    }
+    throw error;
   });
   if (trashed === undefined) return warnings;
   const undo = `kith backups:restore ${trashed.copy.slice(0, 8)}`;
