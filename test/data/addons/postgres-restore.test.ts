@@ -502,7 +502,8 @@ test('counts hidden rows beside a writing app, and names a materialized view tha
   const app = new Client(addon.url);
   await app.connect();
   await app.query('BEGIN; LOCK n IN ROW EXCLUSIVE MODE');
-  expect(await addon.count().finally(() => app.end())).toEqual({ 'public.n': 1 });
+  expect(await addon.count()).toEqual({ 'public.n': 1 });
+  await app.end();
 });
 
 test.each([null, false])("restores in place beside a superuser's objects (reset: %s)", async (resets) => {
