@@ -36,7 +36,7 @@ export function withLoadHint(cause: unknown, resets: boolean, entries: readonly 
   if (has('TABLE DATA') && !has('TABLE') && cause.message.includes('ERROR: '))
     return explained(
       cause,
-      'The dump has only rows, which must fit in beside the present ones. To replace its tables, dump them again without `--data-only`',
+      'The dump has only rows, which must fit the present tables. To replace its tables, dump them again without `--data-only`',
     );
   if (BROKEN_KEY.test(cause.message))
     return explained(

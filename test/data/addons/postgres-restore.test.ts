@@ -287,6 +287,27 @@ test('rolls back if the session that guards the dump for the trash ends', async 
   expect(await addon.sql('TABLE cats')).toEqual([{ n: 1 }]);
 });
 
+test('loads a dump that has only rows or only tables only where no row is doubled or lost', async () => {
+  const addon = await postgresAddon(server.url);
+  await addon.sql(`CREATE TABLE pay (id serial); INSERT INTO pay DEFAULT VALUES; CREATE TABLE tags ();
+    CREATE TABLE days (n int) PARTITION BY LIST (n); CREATE TABLE one PARTITION OF days DEFAULT`);
+  const [rows, tables] = [pgDump(addon.url, '--data-only'), pgDump(addon.url, '--schema-only')];
+  await addon.sql('INSERT INTO pay DEFAULT VALUES');
+  await expect(addon.restore(rows, true)).rejects.toThrow('only rows');
+  for (const resets of [null, false]) {
+    await expect(addon.restore(rows, resets)).rejects.toThrow(/have rows already: "public.pay"$/);
+    await expect(addon.restore(tables, resets)).rejects.toMatchObject({
+      code: 'confirmation_required',
+      message: expect.stringMatching(/drop their rows: "public.pay"$/),
+    });
+  }
+  expect(await addon.sql('TABLE pay')).toHaveLength(2);
+  await addon.restore(tables, true);
+  await addon.restore(tables, null);
+  await addon.restore(rows, null);
+  expect(await addon.sql('TABLE pay')).toEqual([{ id: 1 }]);
+});
+
 test('does not drop a newer partition that it was told to keep', async () => {
   const addon = await postgresAddon(server.url);
   await addon.sql(`CREATE TABLE days (n int PRIMARY KEY) PARTITION BY LIST (n);
@@ -359,7 +380,7 @@ test('changes nothing if it cannot keep an object, and gives a next step that lo
       message: expect.stringMatching(message),
       hint: expect.stringContaining(hint),
     });
-  await refuses(pgDump(addon.url, '--data-only', '--table=users'), /users_pkey/, '--data-only');
+  await refuses(pgDump(addon.url, '--data-only', '--table=users'), /only rows/, '--data-only');
   await addon.sql('DELETE FROM posts; UPDATE users SET id = 2; INSERT INTO posts VALUES (2)');
   await refuses(
     users,
@@ -378,7 +399,7 @@ test('changes nothing if it cannot keep an object, and gives a next step that lo
     'new add-on',
   );
   expect(await addon.sql('SELECT id FROM users, ages')).toEqual([{ id: 2 }]);
-  expect(rollbacks).toBe(5);
+  expect(rollbacks).toBe(4);
 });
 
 test('does not report a rollback if the connection is lost', async () => {

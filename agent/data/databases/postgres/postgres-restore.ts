@@ -10,7 +10,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Client } from 'pg';
 import { joined } from '../../../../src/lib/collections/peek.ts';
-import { readable, type DumpEntry, type EditEntry } from '../../../../src/data/databases/postgres-archive.ts';
+import type { EditEntry } from '../../../../src/data/databases/postgres-archive.ts';
 import { isMarkedAsOwn, openDump, SCRIPT_START } from '../../../../src/data/databases/postgres-contents.ts';
 import { planHold } from '../../../../src/data/databases/postgres-hold.ts';
 import { planLoad } from '../../../../src/data/databases/postgres-load.ts';
@@ -22,6 +22,7 @@ import { localeOfDump } from '../../../../src/data/databases/postgres-locale.ts'
 import { PlatformError } from '../../../../src/errors.ts';
 import { adoptLocale, ANY_OBJECT } from './postgres-databases.ts';
 import { finishLoad, FOREIGN, PUBLISHED, type Before } from './postgres-finish-load.ts';
+import { listed, mustFit } from './postgres-fit.ts';
 import { guardLoad } from './postgres-guard.ts';
 import { restoreDatabase, type PostgresPlace } from './postgres-programs.ts';
 import { PostgresServer } from './postgres-server.ts';
@@ -57,7 +58,6 @@ const SURVEY = `SELECT current_setting('server_encoding') = 'UTF8' AS "isUtf8", 
     ORDER BY 1) AS tables,
   (SELECT coalesce(json_agg(e), '[]') FROM (${EXTENSIONS}) e) AS extensions,
   ${FOREIGN} AS foreign, ${PUBLISHED} AS published`;
-const TABLES_SHOWN = 50;
 
 /** @returns what the load has dropped or left out */
 export async function restoreAddon(
@@ -94,7 +94,8 @@ export async function restoreAddon(
   );
   const isOwn = isOwnDump || isMarkedAsOwn(entries);
   const resets = restore.resets ?? isOwn;
-  if (restore.resets === null && !isOwn) mustLackNoTable(entries, survey.tables);
+  if (!isOwn && contents !== null)
+    await asApp.with(signal, (client) => mustFit(client, contents, survey.tables, restore.resets));
   // The app cannot change pg_catalog, and dumps leave it out.
   const creator = `pg_catalog.kith_create_extension_${randomBytes(8).toString('hex')}`;
   const extensions = planExtensions(entries, survey.extensions, { creator: superuser && creator, isOwnDump });
@@ -168,19 +169,6 @@ export async function restoreAddon(
   ];
 }
 
-/** A file that lacks tables may be the dump of one table, or an older state of the whole database. */
-function mustLackNoTable(entries: readonly DumpEntry[], tables: readonly string[]): void {
-  const dumped = entries.filter(({ type }) => type === 'TABLE' || type === 'TABLE DATA');
-  const names = new Set(dumped.map(({ schema, name }) => readable(`${schema}.${name}`)));
-  const others = tables.filter((table) => !names.has(table));
-  if (others.length === 0) return;
-  throw new PlatformError(
-    'confirmation_required',
-    `The database has tables that the dump lacks: ${listed(others)}`,
-    { hint: 'Nothing was changed. Add --keep-others to keep them, or --reset to drop them' },
-  );
-}
-
 /** Never fails, because the load is committed. */
 async function droppedTables(
   asApp: PostgresServer,
@@ -192,11 +180,6 @@ async function droppedTables(
   const left = new Set(after?.rows[0]?.tables ?? before);
   const dropped = before.filter((table) => !left.has(table));
   return dropped.length === 0 ? [] : [`Dropped the tables that the dump lacks: ${listed(dropped)}`];
-}
-
-function listed(tables: readonly string[]): string {
-  const shown = tables.slice(0, TABLES_SHOWN).map((table) => JSON.stringify(table));
-  return `${shown.join(', ')}${tables.length > TABLES_SHOWN ? ` and ${tables.length - TABLES_SHOWN} more` : ''}`;
 }
 
 async function surveyServer(
