@@ -18,6 +18,8 @@ import {
 export type LoadTarget = {
   /** Drops everything first. Otherwise `pg_restore --clean` must drop what the dump has. */
   readonly resets: boolean;
+  /** Tables that the dump lacks stay. So do the database's settings, of which any might hide those tables or their rows. */
+  readonly keepsOthers?: boolean;
   /** Whether Kith made the dump. */
   readonly isOwn: boolean;
   readonly isUtf8: boolean;
@@ -144,6 +146,10 @@ export function planLoad(
   ];
   const last = [
     'SET client_min_messages = error;\n',
+    // The kept materialized views are filled with the database's own settings.
+    ...(target.keepsOthers ? ['search_path', ...ofSession.map(({ name }) => name)] : []).map((name) =>
+      tried(literal(`RESET "${name}"`), 'OTHERS'),
+    ),
     kept === null ? '' : MUST_HAVE_KEPT + kept.refresh,
     ANALYZE,
     isPinned ? UNPIN : '',
@@ -281,7 +287,8 @@ function isHerokus({ type, name, schema, create }: DumpEntry): boolean {
 }
 
 /** This server may not know a setting, or may reserve it for superusers. */
-function alter(what: string, settings: readonly Setting[], { resets }: LoadTarget): string {
+function alter(what: string, settings: readonly Setting[], { resets, keepsOthers }: LoadTarget): string {
+  if (keepsOthers) return '';
   return [...(resets ? ['RESET ALL'] : []), ...settings.map(assignment)]
     .map((change) => tried(`format('ALTER ${what} %I ', current_database()) || ${literal(change)}`, 'OTHERS'))
     .join('');

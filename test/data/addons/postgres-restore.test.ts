@@ -308,6 +308,22 @@ test('loads a dump that has only rows or only tables only where no row is double
   expect(await addon.sql('TABLE pay')).toEqual([{ id: 1 }]);
 });
 
+test("leaves the database's settings alone if other tables stay", async () => {
+  const url = await foreign(
+    'zips',
+    `CREATE TABLE zip AS SELECT 1 AS n; ALTER DATABASE zips SET search_path = legacy;
+    ALTER DATABASE zips SET timezone = 'Asia/Tokyo'; ALTER DATABASE zips SET app.tenant = 'other'`,
+  );
+  const addon = await postgresAddon(server.url);
+  await addon.sql(`CREATE TABLE users AS SELECT 1 AS n; CREATE TABLE zip (n int);
+    CREATE MATERIALIZED VIEW zones AS SELECT current_setting('timezone') AS zone FROM zip`);
+  const [{ zone } = {}] = await addon.sql("SELECT current_setting('timezone') AS zone");
+  const warnings = await addon.restore(pgDump(url), false);
+  expect(warnings.join()).toMatch(/search_path, because.*TimeZone, because.*app.tenant, because/);
+  const state = `SELECT zone, current_setting('timezone') AS now, current_setting('app.tenant', true) AS tenant FROM users, zones`;
+  expect(await addon.sql(state)).toEqual([{ zone, now: zone, tenant: null }]);
+});
+
 test('does not drop a newer partition that it was told to keep', async () => {
   const addon = await postgresAddon(server.url);
   await addon.sql(`CREATE TABLE days (n int PRIMARY KEY) PARTITION BY LIST (n);

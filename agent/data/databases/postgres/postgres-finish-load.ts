@@ -16,6 +16,7 @@ type Loaded = {
   readonly superuser: PostgresServer | null;
   readonly isOwnDump: boolean;
   readonly resets: boolean;
+  readonly keepsOthers: boolean;
   readonly before: Before;
   /** As in `LoadPlan`. Null if unknown. */
   readonly settings: readonly Setting[] | null;
@@ -69,7 +70,7 @@ export async function finishLoad(loaded: Loaded, signal: AbortSignal): Promise<r
   try {
     let now = await look();
     const changes = [
-      ...settingChanges(loaded, now.stored),
+      ...(loaded.keepsOthers ? [] : settingChanges(loaded, now.stored)),
       ...unpublished(now).flatMap(({ add }) => add ?? []),
     ];
     if (superuser !== null && changes.length > 0) {
@@ -82,7 +83,7 @@ export async function finishLoad(loaded: Loaded, signal: AbortSignal): Promise<r
     const { lacking, extra } = compareSettings(loaded, now.stored);
     const hidden = superuser === null ? await findHiddenTable(url, signal) : undefined;
     return [
-      ...lacking.map(describeLacking),
+      ...lacking.map((setting) => describeLacking(setting, loaded)),
       ...extra.map(
         ({ name }) => `Kept the setting ${name}, which the dump lacks. Only a superuser can reset it`,
       ),
@@ -156,8 +157,9 @@ function settingChanges(loaded: Loaded, stored: readonly Stored[]): readonly str
   ];
 }
 
-function describeLacking({ role, name }: Setting): string {
+function describeLacking({ role, name }: Setting, { keepsOthers }: Loaded): string {
   if (role !== null && role !== OWNER && role !== LOGIN)
     return `Left out the setting ${name} of the role "${readable(role)}"`;
+  if (keepsOthers) return `Left out the setting ${name}, because it would also apply to the kept tables`;
   return `Left out the setting ${name}, which ${LOCKS_OUT.test(name) ? 'could lock the app out' : 'the server refused'}`;
 }

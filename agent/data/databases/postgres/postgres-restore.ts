@@ -22,7 +22,7 @@ import { localeOfDump } from '../../../../src/data/databases/postgres-locale.ts'
 import { PlatformError } from '../../../../src/errors.ts';
 import { adoptLocale, ANY_OBJECT } from './postgres-databases.ts';
 import { finishLoad, FOREIGN, PUBLISHED, type Before } from './postgres-finish-load.ts';
-import { listed, mustFit } from './postgres-fit.ts';
+import { lackedTables, listed, mustFit } from './postgres-fit.ts';
 import { guardLoad } from './postgres-guard.ts';
 import { restoreDatabase, type PostgresPlace } from './postgres-programs.ts';
 import { PostgresServer } from './postgres-server.ts';
@@ -96,6 +96,7 @@ export async function restoreAddon(
   const resets = restore.resets ?? isOwn;
   if (!isOwn && contents !== null)
     await asApp.with(signal, (client) => mustFit(client, contents, survey.tables, restore.resets));
+  const keepsOthers = !resets && lackedTables(entries, survey.tables).length > 0;
   // The app cannot change pg_catalog, and dumps leave it out.
   const creator = `pg_catalog.kith_create_extension_${randomBytes(8).toString('hex')}`;
   const extensions = planExtensions(entries, survey.extensions, { creator: superuser && creator, isOwnDump });
@@ -134,6 +135,7 @@ export async function restoreAddon(
         superuser,
         isOwnDump,
         resets,
+        keepsOthers,
         settings,
         before: survey,
         entries: isScript ? null : entries,
@@ -152,6 +154,7 @@ export async function restoreAddon(
   const plan = planLoad(entries, {
     ...survey,
     resets,
+    keepsOthers,
     isOwn,
     first: hold?.first ?? '',
     database,
