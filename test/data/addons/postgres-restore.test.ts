@@ -324,6 +324,21 @@ test("leaves the database's settings alone if other tables stay", async () => {
   expect(await addon.sql(state)).toEqual([{ zone, now: zone, tenant: null }]);
 });
 
+test('names the materialized views that it has filled under forced row security', async () => {
+  const addon = await postgresAddon(server.url);
+  await addon.sql(`CREATE TABLE t AS SELECT 'a' AS tenant; CREATE VIEW v AS TABLE t; CREATE MATERIALIZED VIEW m AS TABLE v;
+    CREATE FUNCTION total() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM public.t';
+    CREATE MATERIALIZED VIEW sums AS SELECT total(); CREATE TABLE open (); CREATE MATERIALIZED VIEW plain AS TABLE open;
+    ALTER TABLE t ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+    CREATE POLICY p ON t USING (tenant = current_setting('app.tenant', true))`);
+  const warnings = await addon.restore(await addon.dump(), null);
+  const commands = warnings.map((warning) => warning.split('run: ')[1] ?? warning).toSorted();
+  expect(commands).toEqual(['REFRESH MATERIALIZED VIEW public.m', 'REFRESH MATERIALIZED VIEW public.sums']);
+  await addon.sql(`SET app.tenant = 'a'; ${commands.join('; ')}`);
+  expect(await addon.sql('SELECT tenant, total FROM m, sums')).toEqual([{ tenant: 'a', total: '1' }]);
+  expect(await addon.restore(pgDump(addon.url, '--table=open'), false)).toEqual([]);
+});
+
 test('does not drop a newer partition that it was told to keep', async () => {
   const addon = await postgresAddon(server.url);
   await addon.sql(`CREATE TABLE days (n int PRIMARY KEY) PARTITION BY LIST (n);

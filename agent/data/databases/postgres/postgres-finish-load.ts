@@ -7,6 +7,8 @@ import { findHiddenTable, PostgresServer } from './postgres-server.ts';
 
 export type Before = {
   readonly foreign: readonly string[];
+  /** As from `FILTERED`. */
+  readonly filtered: readonly { readonly id: string; readonly name: string }[];
   /** The tables in other roles' publications. `add` is null unless the table is published whole, by its own name. */
   readonly published: readonly { readonly table: string; readonly by: string; readonly add: string | null }[];
 };
@@ -45,7 +47,16 @@ export const PUBLISHED = `ARRAY(SELECT json_build_object('table', name, 'by', pu
       WHERE coalesce(to_jsonb(r) ->> 'prqual', to_jsonb(r) ->> 'prattrs') IS NULL
   ) tables (pubname, name, add) JOIN pg_publication USING (pubname)
   WHERE NOT puballtables AND NOT pg_has_role(pubowner, 'USAGE') GROUP BY pubname, name)`;
-const AFTER = `SELECT ${FOREIGN} AS foreign, ${PUBLISHED} AS published,
+/** The filled materialized views that may read a table with forced row security. What a function reads is unknown. */
+export const FILTERED = `ARRAY(WITH RECURSIVE
+  forced AS (SELECT tableoid, oid FROM pg_class WHERE relforcerowsecurity AND row_security_active(oid)),
+  reading (catalog, id) AS (TABLE forced
+    UNION SELECT tableoid, oid FROM pg_proc WHERE oid >= 16384 AND pg_has_role(proowner, 'USAGE') AND EXISTS (TABLE forced)
+    UNION SELECT 'pg_class'::regclass::oid, ev_class FROM reading
+      JOIN pg_depend ON (refclassid, refobjid, classid) = (catalog, id, 'pg_rewrite'::regclass) JOIN pg_rewrite r ON r.oid = objid)
+  SELECT json_build_object('id', oid, 'name', oid::regclass) FROM pg_class
+  WHERE relkind = 'm' AND relispopulated AND (tableoid, oid) IN (TABLE reading) ORDER BY oid)`;
+const AFTER = `SELECT ${FOREIGN} AS foreign, ${FILTERED} AS filtered, ${PUBLISHED} AS published,
   ARRAY(SELECT json_build_object('role', CASE rolname WHEN session_user THEN '${LOGIN}' WHEN current_user THEN '${OWNER}' END,
       'name', split_part(setting, '=', 1), 'value', substr(setting, strpos(setting, '=') + 1))
     FROM pg_db_role_setting LEFT JOIN pg_roles ON pg_roles.oid = setrole, unnest(setconfig) setting
@@ -92,6 +103,12 @@ export async function finishLoad(loaded: Loaded, signal: AbortSignal): Promise<r
         .map(
           (name) =>
             `The materialized view "${name}" cannot be read until the app runs REFRESH MATERIALIZED VIEW`,
+        ),
+      ...now.filtered
+        .filter(({ id }) => !before.filtered.some((kept) => kept.id === id))
+        .map(
+          ({ name }) =>
+            `The materialized view ${name} may lack rows, because row security applied when it was filled. In a session that sees the rows, run: REFRESH MATERIALIZED VIEW ${name}`,
         ),
       ...now.foreign
         .filter((label) => dumped.has(label) && !/^(schema|publication) /.test(label))

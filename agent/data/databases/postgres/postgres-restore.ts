@@ -21,7 +21,7 @@ import { planExtensions, type ServerExtension } from '../../../../src/data/datab
 import { localeOfDump } from '../../../../src/data/databases/postgres-locale.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { adoptLocale, ANY_OBJECT } from './postgres-databases.ts';
-import { finishLoad, FOREIGN, PUBLISHED, type Before } from './postgres-finish-load.ts';
+import { FILTERED, finishLoad, FOREIGN, PUBLISHED, type Before } from './postgres-finish-load.ts';
 import { lackedTables, listed, mustFit } from './postgres-fit.ts';
 import { guardLoad } from './postgres-guard.ts';
 import { restoreDatabase, type PostgresPlace } from './postgres-programs.ts';
@@ -57,7 +57,7 @@ const SURVEY = `SELECT current_setting('server_encoding') = 'UTF8' AS "isUtf8", 
     AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
     ORDER BY 1) AS tables,
   (SELECT coalesce(json_agg(e), '[]') FROM (${EXTENSIONS}) e) AS extensions,
-  ${FOREIGN} AS foreign, ${PUBLISHED} AS published`;
+  ${FOREIGN} AS foreign, ${FILTERED} AS filtered, ${PUBLISHED} AS published`;
 
 /** @returns what the load has dropped or left out */
 export async function restoreAddon(
