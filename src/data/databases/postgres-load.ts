@@ -128,7 +128,11 @@ export function planLoad(
     return role !== null && loginOf(role, source) !== null ? LOGIN : role;
   };
   const all = settingsOf(entries).toSorted((a, b) => Number(a.role !== null) - Number(b.role !== null));
-  const settings = [...all.map((each) => ({ ...each, role: roleHere(each.role) })), ...more];
+  const given = [...all.map((each) => ({ ...each, role: roleHere(each.role) })), ...more];
+  const hasUserSchema =
+    source.owner !== target.database &&
+    entries.some(({ schema }) => schema !== '' && schema === source.owner);
+  const settings = hasUserSchema ? withUserSchema(given, source.owner) : given;
   const of = (wanted: string | null): readonly Setting[] =>
     settings.filter(({ role, name }) => role === wanted && !LOCKS_OUT.test(name));
   const ofSession = [...(target.resets ? target.defaults : []), ...of(null), ...of(LOGIN)];
@@ -168,6 +172,17 @@ export function planLoad(
     settings,
     warnings,
   };
+}
+
+/** `$user` in a search path meant the schema that has the old role's name. The default path begins with it. */
+function withUserSchema(settings: readonly Setting[], schema: string): readonly Setting[] {
+  const hasPath = settings.some(({ role, name }) => role === null && name === 'search_path');
+  const usual: Setting = { role: null, name: 'search_path', values: ['$user', 'public'] };
+  return [...(hasPath ? [] : [usual]), ...settings].map((setting) =>
+    setting.name === 'search_path'
+      ? { ...setting, values: setting.values.map((value) => (value === '$user' ? schema : value)) }
+      : setting,
+  );
 }
 
 /** Such as `function "public.touch"`. Overloaded functions share a label. */

@@ -339,6 +339,20 @@ test('names the materialized views that it has filled under forced row security'
   expect(await addon.restore(pgDump(addon.url, '--table=open'), false)).toEqual([]);
 });
 
+test("finds the tables in a schema that has the old role's name", async () => {
+  await query(server.url, 'CREATE ROLE "Shop"');
+  const url = await foreign(
+    'named',
+    `CREATE SCHEMA AUTHORIZATION "Shop"; SET ROLE "Shop"; CREATE TABLE users AS SELECT 1 AS n`,
+  );
+  const archive = pgDump(url);
+  for (const input of [archive, await asImport(archive)]) {
+    const addon = await postgresAddon(server.url);
+    expect(await addon.restore(input, true)).toEqual([]);
+    expect(await addon.sql('TABLE users')).toEqual([{ n: 1 }]);
+  }
+});
+
 test('does not drop a newer partition that it was told to keep', async () => {
   const addon = await postgresAddon(server.url);
   await addon.sql(`CREATE TABLE days (n int PRIMARY KEY) PARTITION BY LIST (n);
