@@ -199,9 +199,10 @@ test("Kith's dump gives exactly its database, in place and in another add-on", a
   await addon.sql(`CREATE TABLE later (); CREATE VIEW newer AS TABLE notes; SELECT lo_create(78);
     ALTER DATABASE ${new URL(addon.url).pathname.slice(1)} SET work_mem = '9MB'`);
   for (const target of [addon, await postgresAddon(server.url)]) {
-    expect(await target.restore(archive, null)).toEqual(
-      target === addon ? [expect.stringContaining('"public.later"')] : [],
-    );
+    expect(await target.restore(archive, null)).toEqual([
+      ...(target === addon ? [expect.stringContaining('"public.later"')] : []),
+      expect.stringContaining('public.seen may lack rows'),
+    ]);
     expect(await target.sql(state)).toEqual(saved);
     expect(await target.count()).toMatchObject({ 'public.notes': 3 });
     expect(await target.asAdmin("SELECT reltuples FROM pg_class WHERE relname = 'notes'")).toEqual([

@@ -25,7 +25,7 @@ function recordingServer(failure: string | null = null) {
     vi.spyOn(client, method).mockImplementation(async () => {});
   vi.spyOn(client, 'query').mockImplementation(async (sql: string) => {
     queries.push(sql);
-    return { rows: [{ extensions: rows, tables: [], roles: [] }] };
+    return { rows: [{ extensions: rows, tables: [], roles: [], isSuper: true }] };
   });
   const dyno: ServerDyno = {
     async start(_program, args, env) {
