@@ -11,6 +11,9 @@ export type OpenDump = {
 
 /** The first bytes of a script from `pg_restore`. */
 export const SCRIPT_START = '--\n';
+/** Must be the first SQL of its transaction. A dump never creates the schema `public`. */
+export const RESET = `SET TRANSACTION ISOLATION LEVEL READ COMMITTED, READ WRITE; SET client_min_messages = error;
+SET statement_timeout = 0; SET lock_timeout = '2min'; DROP OWNED BY CURRENT_USER CASCADE; CREATE SCHEMA IF NOT EXISTS public;\n`;
 /** Starts the script's third line, in which an import passes on the source's settings as SQL in base64. */
 export const SETTINGS_COMMENT = '-- Settings: ';
 /** A table takes 1 to 3 kB. */

@@ -3,6 +3,7 @@
  * in the dump's own transaction, whether `pg_restore` loads the archive or turns it into a script.
  */
 import { readable, type DumpEntry, type EditEntry, type NewEntry } from './postgres-archive.ts';
+import { RESET } from './postgres-contents.ts';
 import { planDependents } from './postgres-dependents.ts';
 import {
   assignment,
@@ -49,9 +50,6 @@ export const ANY_TARGET = { isUtf8: true, roles: [], database: '', defaults: [],
 export const OWNER = 'CURRENT_USER';
 export const LOGIN = 'SESSION_USER';
 
-/** Must be the first SQL of its transaction. A dump never creates the schema `public`. */
-export const RESET = `SET TRANSACTION ISOLATION LEVEL READ COMMITTED, READ WRITE; SET client_min_messages = error;
-SET statement_timeout = 0; SET lock_timeout = '2min'; DROP OWNED BY CURRENT_USER CASCADE; CREATE SCHEMA IF NOT EXISTS public;\n`;
 /** A table takes its partitions along, also those that the dump lacks. `MUST_HAVE_KEPT` notices that. */
 const KEEP = `SET TRANSACTION ISOLATION LEVEL READ COMMITTED, READ WRITE; SET lock_timeout = '2min'; SET search_path = '';
 SELECT set_config('kith.partitions', ARRAY(SELECT oid::regclass FROM pg_class WHERE relispartition AND relkind IN ('r', 'p', 'f'))::text, true);\n`;

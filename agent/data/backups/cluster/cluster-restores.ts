@@ -13,7 +13,6 @@ import { untilReady } from '../recover-volume.ts';
 import type { Recoveries } from '../recoveries.ts';
 import { awaitedServers, awaitsStack, loadingStep } from './loading-step.ts';
 import { originalWatch } from './original-cluster.ts';
-import { restoreCluster } from './restore-cluster.ts';
 import { type RestoreRecord, changeRestoreRecord, readRestoreRecord } from './restore-record.ts';
 import { SiteClient } from '../sites/site-client.ts';
 import { awaitedHere, fetchLateVolumes } from './late-volumes.ts';
@@ -58,10 +57,12 @@ export class ClusterRestores {
       signal === undefined
         ? this.#parts
         : { ...this.#parts, closing: AbortSignal.any([this.#parts.closing, signal]) };
-    const notes = restoreCluster(parts, asked, (step) => (this.#step = step)).catch((error: unknown) => {
-      this.#running = null;
-      throw error;
-    });
+    const notes = import('./restore-cluster.ts')
+      .then(({ restoreCluster }) => restoreCluster(parts, asked, (step) => (this.#step = step)))
+      .catch((error: unknown) => {
+        this.#running = null;
+        throw error;
+      });
     this.#running = { source, notes };
     return notes;
   }

@@ -41,7 +41,6 @@ import {
 } from './folder-service.ts';
 import { reachFolder } from './reach-folder.ts';
 import { readFolder } from './read-folder.ts';
-import { restoreFolder } from './restore-folder.ts';
 import { untilProbed } from '../../../lib/waiting/until-probed.ts';
 
 /** Time for another peer's op to arrive. */
@@ -179,6 +178,7 @@ export class AgentFolderBackups implements FolderBackups {
       }));
     report(0, null);
     try {
+      const { restoreFolder } = await import('./restore-folder.ts');
       return await restoreFolder(this.#parts, backup, asked, report);
     } finally {
       this.#restoring.delete(asked.name);

@@ -34,7 +34,7 @@ import { Semaphore } from '../../../lib/waiting/semaphore.ts';
 import { askBackupPeer } from '../backup-service.ts';
 import { BACKUP_MS, backupDeadline, type BackupParts, isPeerAlive } from '../parts.ts';
 import { findDamage } from './find-damage.ts';
-import { serverOf, testRestore } from './test-restore.ts';
+import { serverOf } from './server-of.ts';
 import { isOfficeTarget } from '../../../../src/ledger/backups/backup-sites.ts';
 import { BY_KITH } from '../../../lib/by-kith.ts';
 import { DAY_MS } from '../../../../src/durations.ts';
@@ -184,6 +184,7 @@ export class Proofs {
   async #test(task: ProofTask, signal: AbortSignal, isRepeat: boolean = false): Promise<ProofFindings> {
     const { localPeer, log } = this.#parts;
     try {
+      const { testRestore } = await import('./test-restore.ts');
       return await testRestore(
         this.#parts,
         task,

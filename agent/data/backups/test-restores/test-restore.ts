@@ -7,7 +7,6 @@ import { openDump } from '../../../../src/data/databases/postgres-contents.ts';
 import { ANY_TARGET, planLoad } from '../../../../src/data/databases/postgres-load.ts';
 import { joined } from '../../../../src/lib/collections/peek.ts';
 import { SERVER_TYPE } from '../../../../src/lib/databases/servers.ts';
-import type { App } from '../../../../src/ledger/apps/app-types.ts';
 import type { OpenedDatabase, ProofFindings } from '../../../../src/ledger/backups/proof-types.ts';
 import { currentSlug } from '../../../../src/ledger/releases/current-release.ts';
 import { slugFor } from '../../../../src/ledger/releases/type-images.ts';
@@ -16,13 +15,14 @@ import { usersOf } from '../../../../src/ledger/volumes/shares.ts';
 import { largeSize } from '../../../../src/lib/text/large-size.ts';
 import { fetchSlug, slugBlobs } from '../../../lib/files/slug-files.ts';
 import { readUnsealed } from '../backup-files.ts';
-import { type BackupParts, POSTGRESQL_SERVICE } from '../parts.ts';
+import type { BackupParts } from '../parts.ts';
 import { type Bench, openDatabase } from './open-database.ts';
 import { restoreFiles, type Room } from './restore-files.ts';
 import { surveyFolder } from './survey-folder.ts';
 import { howToFit, keptMiBOf, overBudget, usableBytes, withinBudget } from './within-budget.ts';
 import { stackImageOf } from '../../../../src/ledger/cluster/stack-image.ts';
 import { mustBeFound } from './must-be-found.ts';
+import { serverOf } from './server-of.ts';
 import { testCluster } from './test-cluster.ts';
 
 /** Restores a backup into a scratch folder on this host, and opens its databases. Rejects if the restore fails. */
@@ -43,12 +43,6 @@ export async function testRestore(
     if (task.subject.type === 'cluster') return testCluster(parts, task.backup, room);
     return task.volume === null ? testDump(parts, task, room) : testVolume(parts, task, room);
   });
-}
-
-/** Only PostgreSQL add-ons have scheduled dumps. Undefined if Kith does not run their server. */
-export function serverOf(parts: BackupParts): App | undefined {
-  const server = parts.addons.serverApp(POSTGRESQL_SERVICE, parts.localPeer.view());
-  return server === null ? undefined : parts.localPeer.view().apps.get(server);
 }
 
 async function testVolume(parts: BackupParts, task: ProofTask, room: Room): Promise<ProofFindings> {

@@ -1,7 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { joined, peek } from '../../../../src/lib/collections/peek.ts';
-import { markedAsOwn, openDump, SCRIPT_START } from '../../../../src/data/databases/postgres-contents.ts';
-import { RESET } from '../../../../src/data/databases/postgres-load.ts';
+import {
+  markedAsOwn,
+  openDump,
+  RESET,
+  SCRIPT_START,
+} from '../../../../src/data/databases/postgres-contents.ts';
 import { postgresEnvironment } from '../../../../src/data/databases/postgres-environment.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { readerOf, toolsFor, ON_PATH, startTool } from './postgres-tools.ts';

@@ -17,7 +17,6 @@ import type { AddressHere } from '../address-here.ts';
 import { endConnections, findShortage, limitConnections, listConnections } from './postgres-connections.ts';
 import { dropDatabase, makeDatabase, spareOf } from './postgres-databases.ts';
 import { dumpDatabase, type PostgresPlace } from './postgres-programs.ts';
-import { restoreAddon } from './postgres-restore.ts';
 import {
   dropLeftovers,
   endLogin,
@@ -252,14 +251,15 @@ export class Postgresql implements BuiltInProvider {
     });
   }
 
-  restore(
+  async restore(
     { DATABASE_URL }: AddonConfig,
     dump: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
     load: Load,
   ): Promise<readonly string[]> {
     const url = mustUrl(DATABASE_URL);
-    return restoreAddon({ ...load, place: this.#place(url), admin: this.#serverAt(url) }, dump, signal);
+    const { restoreAddon } = await import('./postgres-restore.ts');
+    return await restoreAddon({ ...load, place: this.#place(url), admin: this.#serverAt(url) }, dump, signal);
   }
 
   /** Disables both logins, then dumps as the administrator, which is a member of all the add-on's roles. */
