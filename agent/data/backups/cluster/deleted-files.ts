@@ -91,10 +91,12 @@ async function moveMissing(from: Buffer | string, into: Buffer | string): Promis
   const present = new Set(await readdir(into, 'latin1'));
   if (wholeKind(String(into), (name) => present.has(name)) !== null && !isVacant(present)) return;
   const entries = await readdir(from, { withFileTypes: true, encoding: 'buffer' });
+  const saved = new Set(entries.map(({ name }) => name.toString('latin1')));
   // A database comes after its journals, so that a repeat brings those too.
   for (const entry of entries.sort((a, b) => b.name.length - a.name.length)) {
     const name = entry.name.toString('latin1');
-    const isUnfit = LOCK.test(name) || present.has(databaseOf(name) ?? '');
+    const database = databaseOf(name);
+    const isUnfit = LOCK.test(name) || (database !== null && (present.has(database) || !saved.has(database)));
     const below = (folder: Buffer | string): Buffer =>
       Buffer.concat([Buffer.from(folder), Buffer.from('/'), entry.name]);
     const found = await unlessMissing(lstat(below(into)));
