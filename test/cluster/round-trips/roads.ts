@@ -275,5 +275,5 @@ function expectRows(rows: number, [least, most]: Rows): void {
 
 /** A name that returns may join a file that has stayed, or get its own copy. */
 function withoutNames(tree: Tree): Tree {
-  return Object.fromEntries(Object.entries(tree).map(([path, { names: _, ...entry }]) => [path, entry]));
+  return Object.fromEntries(Object.entries(tree).map(([path, entry]) => [path, { ...entry, names: [] }]));
 }

@@ -80,16 +80,16 @@ export function plantTree(top: string, random: Random): void {
   const files: string[] = [];
   fs.mkdirSync(at(top, 'album'));
   const kinds = {
-    folder(path: string) {
+    folder: (path: string) => {
       fs.mkdirSync(at(top, path));
       fs.chmodSync(at(top, path), random.pick(FOLDER_MODES)!);
       folders.push(path);
     },
-    file(path: string) {
+    file: (path: string) => {
       writeFile(at(top, path), random);
       files.push(path);
     },
-    sparse(path: string) {
+    sparse: (path: string) => {
       writeSparse(at(top, path), random);
       files.push(path);
     },

@@ -42,9 +42,10 @@ async function hold(root: string, path: string, signal: AbortSignal): Promise<vo
   const { parent, name } = splitPath(path);
   await using folder = await openFolder(root, parent);
   if (folder === null || !(await usesLog(folder, name))) return;
-  await using _database = await lockShared(folder, name, SHARED_RANGE, signal);
+  await using locks = new AsyncDisposableStack();
+  locks.use(await lockShared(folder, name, SHARED_RANGE, signal));
   // The index exists only once a program has the database open.
-  await using _index = await lockShared(folder, name + SQLITE.index, FIRST_READER, signal);
+  locks.use(await lockShared(folder, name + SQLITE.index, FIRST_READER, signal));
   await pause(HOLD_MS_MAX, signal);
 }
 
