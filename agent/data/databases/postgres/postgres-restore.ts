@@ -117,7 +117,7 @@ export async function restoreAddon(
   const load = (start: Buffer, drops: 'listed' | 'all' | 'none'): Promise<void> =>
     restoreDatabase(place, joined(start, tail), signal, resets ? drops : 'listed', hold?.first).catch(
       async (error: unknown) => {
-        // A script may have a COMMIT of its own.
+        // A script can commit midway, so only an archive is known to have changed nothing.
         if (!isScript && isRolledBack(error)) await restore.afterRollback?.();
         throw withLoadHint(error, resets, entries);
       },
