@@ -143,5 +143,5 @@ export const FORMAT_WITH_SLUG_PORTS = 23;
 export const FORMAT_WITH_DYNO_TRASH = 23;
 /** The first version that applies the routing rule `deny`. */
 export const FORMAT_WITH_DENY = 23;
-/** The first version whose restores give back exactly what was saved. */
-export const FORMAT_WITH_EXACT_RESTORES = 24;
+/** The first version with exact restores, and with safe defaults in place of warnings. */
+export const FORMAT_WITH_SAFE_DEFAULTS = 24;

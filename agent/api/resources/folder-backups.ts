@@ -26,7 +26,7 @@ import { notFound, PlatformError } from '../../../src/errors.ts';
 import { shortBackupId } from '../../../src/ledger/backups/describe-backup.ts';
 import { folderBackups } from '../../../src/ledger/backups/folder-backups.ts';
 import { MOUNTS_MAX } from '../../../src/ledger/folders/folder-types.ts';
-import { FORMAT_WITH_EXACT_RESTORES, FORMAT_WITH_FOLDER_BACKUPS } from '../../../src/ledger/format.ts';
+import { FORMAT_WITH_SAFE_DEFAULTS, FORMAT_WITH_FOLDER_BACKUPS } from '../../../src/ledger/format.ts';
 import { isWithin } from '../../../src/lib/limits/mount-paths.ts';
 import { secondsLeft } from '../../../src/lib/text/time-left.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
@@ -68,7 +68,7 @@ export async function forgetMount(
 ): Promise<Reply<FolderResource>> {
   const [name, view] = [request.param('folder'), request.view()];
   const places = mustFindFolder(view, name);
-  mustHaveUpgraded(request.peers(), FORMAT_WITH_EXACT_RESTORES, 'forgetting a mount');
+  mustHaveUpgraded(request.peers(), FORMAT_WITH_SAFE_DEFAULTS, 'forgetting a mount');
   const roots = [...places.values()].flatMap(({ path, realPath }) => [path, realPath]);
   const paths = given.startsWith('/')
     ? roots.map((root) => posix.relative(root, given))

@@ -13,7 +13,7 @@ import { spreadOf } from './inventory.ts';
 import {
   FORMAT_WITH_VERIFIED_COPIES,
   FORMAT_WITH_WAYS_IN,
-  FORMAT_WITH_EXACT_RESTORES,
+  FORMAT_WITH_SAFE_DEFAULTS,
   FORMAT_WITH_FALLBACKS,
 } from '../../../src/ledger/format.ts';
 import { lossesOf } from './live-copies.ts';
@@ -66,7 +66,7 @@ async function update(
   }
   if (rehearsal === true) request.mustHaveUpgraded(FORMAT_WITH_VERIFIED_COPIES, 'rehearsals');
   if (hours !== undefined) request.mustHaveUpgraded(FORMAT_WITH_FALLBACKS, 'how long logs are kept');
-  if (deletes === false) request.mustHaveUpgraded(FORMAT_WITH_EXACT_RESTORES, 'delete-old-backups=off');
+  if (deletes === false) request.mustHaveUpgraded(FORMAT_WITH_SAFE_DEFAULTS, 'delete-old-backups=off');
   if (deletes === true && (rehearsal ?? isRehearsal(request.view())))
     throw new PlatformError(
       'conflict',

@@ -9,7 +9,7 @@ import { emptyWarnings, mustAllHave, onlyHosts, type HostCheck } from '../../../
 import { mustFindFolder } from '../../../src/dynos/folders/mount-rules.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { FolderCheck } from '../../../src/interfaces/host-folders.ts';
-import { FORMAT_WITH_EXACT_RESTORES, FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
+import { FORMAT_WITH_SAFE_DEFAULTS, FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
@@ -141,7 +141,7 @@ function ableHosts({ api }: ApiRequest, use: 'dynos' | 'backups'): readonly Peer
       if (verdict !== 'alive' || !facts) return false;
       const { runtime, format = 1 } = facts;
       if (runtime === 'docker') return format >= FORMAT_WITH_PRIVILEGES;
-      return use === 'backups' && format >= FORMAT_WITH_EXACT_RESTORES;
+      return use === 'backups' && format >= FORMAT_WITH_SAFE_DEFAULTS;
     })
     .map(({ peer }) => peer);
 }

@@ -348,7 +348,7 @@ export const VERSIONED_FEATURES: readonly Feature[] = [
     harm: 'own-dynos',
   },
   {
-    format: formats.FORMAT_WITH_EXACT_RESTORES,
+    format: formats.FORMAT_WITH_SAFE_DEFAULTS,
     name: 'the setting delete-old-backups=off',
     effect: ', and may delete the backups of the original cluster',
     isUsed: (view) => sparedTargets(view).length > 0,

@@ -1,6 +1,6 @@
 import type { Duty } from '../duty.ts';
 import {
-  FORMAT_WITH_EXACT_RESTORES,
+  FORMAT_WITH_SAFE_DEFAULTS,
   FORMAT_WITH_SITES,
   FORMAT_WITH_MIRRORS,
   FORMAT_WITH_PROTECTION,
@@ -21,7 +21,7 @@ export function backupDuties(view: View): readonly Duty[] {
     .map((schedule) => ({
       kind: 'backup',
       key: PREFIX + schedule.id,
-      format: isSpared(view, schedule.target) ? FORMAT_WITH_EXACT_RESTORES : formatOfSchedule(schedule),
+      format: isSpared(view, schedule.target) ? FORMAT_WITH_SAFE_DEFAULTS : formatOfSchedule(schedule),
     }));
   if (duties.length === 0 || policyOf(view).proofDays === 0) return duties;
   return [...duties, { kind: 'proof', key: 'proof', format: FORMAT_WITH_PROTECTION, needsDisk: true }];

@@ -14,7 +14,7 @@ import type { BlobId } from '../../../src/ids.ts';
 import { backupDuties } from '../../../src/ledger/backups/backup-duties.ts';
 import type { BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
 import { isSpared } from '../../../src/ledger/backups/spared-targets.ts';
-import { FORMAT_WITH_EXACT_RESTORES } from '../../../src/ledger/format.ts';
+import { FORMAT_WITH_SAFE_DEFAULTS } from '../../../src/ledger/format.ts';
 import { emptyLedger, withStoredOps } from '../../../src/ledger/ledger.ts';
 import { clusterWithApp, NOON, testEpoch, testSigner } from '../../ledger/builders.ts';
 
@@ -71,8 +71,8 @@ test('a schedule whose target answers resumes after an hour, with the backups th
 test('an older agent, which would delete backups, neither joins nor runs a resumed schedule', () => {
   const view = restored(ANSWERS);
   expect([isSpared(view, NAS), isSpared(view, folder('/mnt/new'))]).toEqual([true, false]);
-  expect(neededFormat(view)?.format).toBe(FORMAT_WITH_EXACT_RESTORES);
-  expect(backupDuties(view)[0]?.format).toBe(FORMAT_WITH_EXACT_RESTORES);
+  expect(neededFormat(view)?.format).toBe(FORMAT_WITH_SAFE_DEFAULTS);
+  expect(backupDuties(view)[0]?.format).toBe(FORMAT_WITH_SAFE_DEFAULTS);
 });
 
 test('a schedule whose target does not answer stays off', () => {
