@@ -141,16 +141,36 @@ test.each([
   ['for f in a b; do echo data/$f; done', 'data/a\ndata/b'],
   ['dir=old; echo "data/${dir}" $OUTER', 'data/old outer'],
   ['echo a b | while read -r x y; do echo $y $x; done', 'b a'],
-  ['for f in a; do echo \\$f; done', 'a'],
+  ['for f in a; do echo \\$f; done', '$f'],
+  ['cd /usr; false; echo $? $PWD $(pwd) `pwd`', '1 /usr /usr /usr'],
   ['OUTER=$OUTER:more && echo $OUTER', 'outer:more'],
   ['OUTER=$(echo $OUTER | tr o O); echo $OUTER', 'Outer'],
-  ['OUTER=${OUTER/out/inn}; echo $OUTER', 'inner'],
   ['for f in $(echo a.txt); do echo ${f%.txt}; done', 'a'],
-  ["echo 'a=1;OUTER=$OUTER'", 'a=1;OUTER=outer'],
+  ["echo 'a=1;OUTER=$OUTER'", 'a=1;OUTER=$OUTER'],
 ])('a script for `sh -c` sees its own variables: %s', (script, output) => {
   const env = { PATH: process.env['PATH'], OUTER: 'outer' };
   const line = joinCommand(['sh', '-c', script]);
   expect(execFileSync('bash', ['--norc', '-c', line], { env, encoding: 'utf8' }).trim()).toBe(output);
+});
+
+test.each([
+  'sh -c',
+  '/bin/bash -euc',
+  'sh -e -c',
+  'sh -ce',
+  'sh -c -e --',
+  'bash --norc -euo pipefail -c',
+  'env X=1 sh -c',
+])('the script and the arguments after `%s` arrive as typed', (shell) => {
+  const args = ['', 'a b', "it's", '"$HOME"', 'a\\b\\', 'line\nbreak', '*', '&&', '#', '~'];
+  const print = (script: string) =>
+    execFileSync('sh', ['-c', joinCommand([...shell.split(' '), script, 'sh', ...args])]).toString();
+  expect(print(`true\nprintf '%s\\0' "$@"`).split('\0').slice(0, -1)).toEqual(args);
+  expect(print('echo${IFS}$#')).toBe(`${args.length}\n`);
+});
+
+test('a `-c` after the name of a script file belongs to that script', () => {
+  expect(joinCommand(['sh', 'job.sh', '-c', '$HOME'])).toBe('sh job.sh -c $HOME');
 });
 
 test.each([

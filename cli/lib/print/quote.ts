@@ -1,52 +1,34 @@
 const CALL = /^[A-Za-z_][\w.:]*\(/;
 /** After such a word, a shell may accept a parenthesis. */
 const SHELL_SYNTAX = /[^\w ./:=,@%+-]|^(?:case|coproc|for|function|if|time|until|while)$/;
-const SHELL = /(?:^|\/)(?:ba|da|a|z)?sh$/;
-/** An escape, a text in single quotes, or a command that the dyno's shell runs to insert its output. */
-const OPAQUE = /\\.|'[^']*'|`[^`]*`|\$\((?:[^()]|\([^()]*\))*\)/g;
-/** The names that a statement sets, and the rest of that statement. */
-const SETS =
-  /(?:\bfor (\w+) in |\bread (?:-r )?(\w[\w ]*)|(?:^|[;\n]|&&|\b(?:do|then|export) ) *(\w+)=)(?=([^;&\n]*))/g;
+const SHELL = /(?:^|\/)(?:ba|da|a|z|k|mk|fi)?sh$/;
+/** A shell's options that take the next word, as in `-euo pipefail`. */
+const VALUED_OPTION = /^(?:[-+][A-Za-z]*[oO]|--rcfile|--init-file)$/;
 
 /**
  * Joins the arguments of `kith run` into a command line, quoting them as Heroku's CLI does. A single argument is
  * treated as a complete command line, and `$NAME` is left for the dyno's shell to expand. Code such as
  * `print(1)` is quoted too, but only where the shell would reject it.
+ * The arguments of `sh -c` arrive as typed. Expanded twice, `rm -r "data/$1"` would delete all data.
  */
 export function joinCommand(words: readonly string[]): string {
   const [only] = words;
   if (only !== undefined && words.length === 1) return only;
+  const shellAt = words.findIndex((word, at) => SHELL.test(word) && hasScript(words.slice(at + 1)));
   const syntaxAt = words.findIndex((word, at) => SHELL_SYNTAX.test(word) && (at === 0 || !CALL.test(word)));
   const isCode = (word: string, at: number): boolean => CALL.test(word) && (syntaxAt < 0 || at < syntaxAt);
-  const isScript = (at: number): boolean =>
-    /^-[a-z]*c$/.test(words[at - 1] ?? '') && SHELL.test(words[at - 2] ?? '');
   return words
     .map((word, at) => {
-      if (!/[ "]/.test(word) && !isCode(word, at)) return word;
-      return `"${(isScript(at) ? keepOwnVariables(word) : word).replaceAll('"', '\\"')}"`;
+      if (shellAt >= 0 && at > shellAt) return shellQuote(word);
+      return /[ "]/.test(word) || isCode(word, at) ? `"${word.replaceAll('"', '\\"')}"` : word;
     })
     .join(' ');
 }
 
-/**
- * The dyno's shell expands a script for `sh -c` before that runs. A variable that the script sets itself would be
- * empty then, and `for f in a b; do rm -r data/$f; done` would delete all data.
- */
-function keepOwnVariables(script: string): string {
-  const blank = (text: string): string => '.'.repeat(text.length);
-  const visible = script.replace(OPAQUE, blank);
-  const setters = [...visible.replace(/"[^"]*"/g, blank).matchAll(SETS)].map((match) => {
-    const [start, loop, read, assigned, rest = ''] = match;
-    return {
-      names: (loop ?? read ?? assigned ?? '').split(' '),
-      end: match.index + start.length + rest.length,
-    };
-  });
-  return script.replace(/\$\{?(\w+)/g, (text, name: string, at: number) =>
-    visible[at] === '$' && setters.some(({ names, end }) => end <= at && names.includes(name))
-      ? `\\${text}`
-      : text,
-  );
+/** Whether `-c` is among the options that a shell's arguments start with. */
+function hasScript(args: readonly string[]): boolean {
+  const end = args.findIndex((word, at) => !/^[-+]/.test(word) && !VALUED_OPTION.test(args[at - 1] ?? ''));
+  return args.slice(0, Math.max(end, 0)).some((word) => /^-[A-Za-z]*c[A-Za-z]*$/.test(word));
 }
 
 /** Quotes any text as a single POSIX shell word. */

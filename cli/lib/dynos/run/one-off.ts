@@ -19,8 +19,7 @@ export const ENV_FLAG = {
   takes: (value: string) => /^[A-Za-z_]\w*=/.test(value),
 } as const;
 
-export const SCRIPT_HELP =
-  "Pass a script as one argument in single quotes. After `sh -c`, the dyno's shell would expand parts such as $(ls) too early.";
+export const SCRIPT_HELP = 'A script after `sh -c`, and its arguments, arrive as typed.';
 
 export const ONE_OFF_FLAGS = {
   size: {
