@@ -22,7 +22,7 @@ function LastRevision({ app }: Props): VNode {
         const texts = Object.entries(files).filter(
           ([, { content, encoding }]) => encoding === 'utf8' && content !== '',
         );
-        const lines = Object.entries(variables).map(([name, value]) => `${name}=${value}`);
+        const lines = Object.entries(variables).map(([name, value]) => `${name}=${quoted(value)}`);
         return (
           <>
             <p>
@@ -42,4 +42,10 @@ function LastRevision({ app }: Props): VNode {
       }}
     </Loaded>
   );
+}
+
+/** Compose's rules read this back unchanged. */
+function quoted(value: string): string {
+  if (/^[\w@%+=:,./-]*$/.test(value)) return value;
+  return `"${value.replaceAll(/["\\$]/g, String.raw`\$&`).replaceAll('\r', String.raw`\r`)}"`;
 }

@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
+import { parsePairs } from '../../cli/lib/deploys/config-vars.ts';
 import { perhapsDoubled } from '../../cli/lib/deploys/doubled-backslashes.ts';
 import { envLine, parseEnvFile, shellLine } from '../../cli/lib/deploys/env-file.ts';
 import { quote } from '../../node_modules/heroku/dist/lib/config/quote.js';
@@ -35,6 +36,22 @@ test('parses common .env syntax', () => {
   };
   expect(parseEnvFile(text.join('\n'), 'stdin')).toEqual(vars);
   expect(parseEnvFile(`${text.join('\r\n')}\r\n`, 'stdin')).toEqual(vars);
+});
+
+test('a # starts a comment only after a blank', () => {
+  expect(parseEnvFile('A=#abc\nB= # later\nC=#a # note\nD=#\nE = "x" # note\nF=\t#', 'stdin')).toEqual({
+    A: '#abc',
+    B: '',
+    C: '#a',
+    D: '#',
+    E: 'x',
+    F: '',
+  });
+});
+
+test('reads the names that config:set takes as arguments', () => {
+  const lines = ['discovery.type=single-node', 'my-name=a', 'hosts[0]=b'];
+  expect(parseEnvFile(lines.join('\n'), 'stdin')).toEqual(parsePairs(lines, ''));
 });
 
 test('handles nested quotes like other .env parsers', () => {

@@ -11,6 +11,8 @@ import { warnOfEndedData } from '../data/ended-data.ts';
 
 export type ConfigVars = Readonly<Record<string, string>>;
 
+export const NAME_HINT = 'Names can contain only letters, digits, dots, dashes and _. Start with a letter';
+
 /**
  * Applies a patch (null removes a config var), and says whether it is in use. On a terminal, it waits for that.
  * @param onSaved runs before the wait, which the user may interrupt
@@ -61,10 +63,7 @@ export function parsePairs(words: readonly string[], hint: string): ConfigVars {
     if (equals < 1) throw new UsageError(`Expected KEY=value, got "${word}"`, hint);
     const key = storedName(word.slice(0, equals));
     if (!CONFIG_KEY_PATTERN.test(key)) {
-      throw new UsageError(
-        `"${key}" is not a valid config var name`,
-        'Names can contain only letters, digits and _, and cannot start with a digit',
-      );
+      throw new UsageError(`"${key}" is not a valid config var name`, NAME_HINT);
     }
     return [key, word.slice(equals + 1)];
   });

@@ -1,6 +1,7 @@
 import { CONFIG_KEY_PATTERN } from '../../../src/ids.ts';
+import { storedName } from '../../../src/lib/settings/dotted-names.ts';
 import { isGarbled } from '../../../src/lib/text/decode-text.ts';
-import type { ConfigVars } from './config-vars.ts';
+import { NAME_HINT, type ConfigVars } from './config-vars.ts';
 import { UsageError } from '../line/cli-error.ts';
 import { shellQuote } from '../print/quote.ts';
 import { overridden, type Pair } from '../../../src/lib/text/overridden.ts';
@@ -61,10 +62,10 @@ export function parseEnvFile(text: string, source: string, warn?: (warning: stri
       const what = /^[ \t]*=/.test(rest) ? 'it has no name before the "="' : 'it has no "="';
       throw refuse(what, 'Write each config var as KEY=value, as `config --shell` prints it');
     }
-    if (!CONFIG_KEY_PATTERN.test(key)) {
+    if (!CONFIG_KEY_PATTERN.test(storedName(key))) {
       throw refuse(
         SHOWN_NAME.test(key) ? `"${key}" is not a valid name` : 'the text before the "=" is not a valid name',
-        'Names can contain only letters, digits and _, and cannot start with a digit',
+        NAME_HINT,
       );
     }
     const after = rest.slice(start.length);
@@ -78,9 +79,9 @@ export function parseEnvFile(text: string, source: string, warn?: (warning: stri
         ? unquote(quoted, known)
         : other !== undefined
           ? other.slice(1, -1).replaceAll(String.raw`\'`, "'")
-          : readPlain(plain, known);
+          : readPlain(start.endsWith('=') ? plain : ` ${plain}`, known);
     if (isGarbled(value)) throw refuse(`the value of ${key} is not UTF-8`, 'Save the file in UTF-8');
-    vars.set(key, value);
+    vars.set(storedName(key), value);
     pairs.push([key, value]);
     const lineEnd = after.indexOf('\n', (quoted ?? other ?? plain).length);
     rest = lineEnd === -1 ? '' : after.slice(lineEnd + 1);
@@ -96,7 +97,7 @@ export function parseEnvFile(text: string, source: string, warn?: (warning: stri
  */
 function withLineFeeds(text: string): string {
   const lines = text.replaceAll(
-    /(^\w+='[^']*'(?:\\''[^']*')*\n)|(?<!\r)\r+\n/gm,
+    /(^\w[\w.[\]-]*='[^']*'(?:\\''[^']*')*\n)|(?<!\r)\r+\n/gm,
     (_, kept?: string) => kept ?? '\n',
   );
   return lines.includes('\n') ? lines : lines.replaceAll('\r', '\n');
@@ -120,10 +121,16 @@ export function envLine(key: string, value: string): string {
   return `${key}="${value.replaceAll(/["\\$`]/g, String.raw`\$&`).replaceAll('\r', String.raw`\r`)}"`;
 }
 
-/** Reads the rest of a line as a value. Strips enclosing quotes even if there are more inside, as in `"{"a": 1}"`. */
+/**
+ * Reads the rest of a line as a value. A `#` starts a comment only after a blank, as in a shell. Strips enclosing quotes
+ * even if there are more inside, as in `"{"a": 1}"`.
+ */
 function readPlain(line: string, known: Known): string {
-  const whole = line.trimEnd();
-  const bare = whole.replace(/(?:^|[ \t])#[^]*/, '').trimEnd();
+  const whole = line.replace(/^ /, '').trimEnd();
+  const bare = line
+    .replace(/[ \t]#[^]*/, '')
+    .replace(/^ /, '')
+    .trimEnd();
   for (const text of [whole, bare]) {
     const [, quote, inner = ''] = /^(["'])(.*)\1$/.exec(text) ?? [];
     if (quote !== undefined) return quote === '"' ? withoutEscapes(inner, known) : inner;
