@@ -15,7 +15,7 @@ import { greeting, readableLog } from './boot/terminal.ts';
 import { explainDenied } from './deploys/lib/foreign-files.ts';
 import { explainNoSpace } from './lib/files/no-space.ts';
 import { keepReturningMemory } from './lib/processes/return-memory.ts';
-import { AGENT_USAGE, findDataDir, flagWarnings, defaultDataDir, readConfig } from './boot/config/config.ts';
+import { AGENT_USAGE, findDataDir, defaultDataDir, readConfig } from './boot/config/config.ts';
 import { startChosenVersion, switchVersion } from './hosts/upgrades/launch.ts';
 
 const FLUSH_MS = 1_000;
@@ -46,7 +46,6 @@ async function main(): Promise<void> {
       ? readableLog(process.stderr.on('error', () => undefined))
       : pino.destination({ dest: 2, sync: false }),
   );
-  for (const warning of flagWarnings(process.argv.slice(2))) log.warn(warning);
   process.on('unhandledRejection', (err) => log.error({ err }, 'unhandled promise rejection'));
   process.on('uncaughtException', (err) => {
     // State is on disk and dynos keep running, so restarting is safer than continuing in an unknown state.

@@ -7,7 +7,7 @@ import { shellQuote } from '../lib/print/quote.ts';
 import { otherUrlLines, urlToOpen } from '../../src/lib/names/app-urls.ts';
 
 export default defineCommand({
-  args: { name: { is: 'optional', summary: 'app name (default: a generated name)' } },
+  args: { name: { is: 'optional', sameAs: 'app', summary: 'app name (default: a generated name)' } },
   flags: {
     app: APP_FLAGS.app,
     remote: { ...APP_FLAGS.remote, summary: 'name of the git remote to add (default: kith)' },
@@ -16,7 +16,7 @@ export default defineCommand({
     'no-remote': { kind: 'boolean', short: 'n', summary: 'do not add a git remote' },
   },
   details:
-    'In a git repository, also adds a remote so that `git push kith main` deploys the app. It replaces a remote of the same name, so pass --remote for a second app.',
+    'In a git repository, also adds a remote so that `git push kith main` deploys the app. An existing remote stays, so pass --remote for a second app.',
   examples: ['kith apps:create', 'kith apps:create blog', 'kith apps:create blog-staging --remote staging'],
   async run(context) {
     const { api, screen, args, flags, world, remote } = context;
@@ -40,19 +40,21 @@ export default defineCommand({
     if (context.site !== null) return screen.isJson ? screen.json(app) : screen.line(urlToOpen(app));
     const base = await gitBase(context);
     const former = (await listRemotes(world)).find((each) => each.name === remote)?.url;
-    const isSetUp = !flags['no-remote'] && (await setUpGit(context, base, app.name));
+    const isTaken = former !== undefined && former !== gitUrl(base, app.name);
+    const isSetUp = !flags['no-remote'] && !isTaken && (await setUpGit(context, base, app.name));
+    if (isTaken && !flags['no-remote']) {
+      // A URL that was added by hand can contain a token.
+      const shown = former.replace(/(?<=^https?:\/\/)[^/]*@/, '');
+      const flag = flags.remote === undefined ? '' : ` -r ${shellQuote(remote)}`;
+      screen.warn(
+        `The git remote ${remote} still leads to ${shown}\nTo point it at the new app, run \`kith git:remote -a ${app.name}${flag}\``,
+      );
+    }
     if (screen.isJson) return screen.json(app);
     screen.line(`${screen.paint.cyan(urlToOpen(app))} | ${screen.paint.green(gitUrl(base, app.name))}`);
     for (const line of otherUrlLines(app)) screen.note(line);
     if (!isSetUp) return;
     const source = (await git(world, 'symbolic-ref', 'HEAD')) === 'refs/heads/main' ? 'main' : 'HEAD:main';
-    const verb = former === undefined ? 'added' : 'updated';
-    screen.note(`Git remote ${remote} ${verb}: deploy with \`git push ${remote} ${source}\``);
-    if (former === undefined || former === gitUrl(base, app.name)) return;
-    // A URL that was added by hand can contain a token.
-    const shown = former.replace(/(?<=^https?:\/\/)[^/]*@/, '');
-    screen.warn(
-      `The remote led to ${shown} before. Pushes and commands in this folder now go to the new app\nTo undo that, run \`git remote set-url ${remote} ${shellQuote(shown)}\``,
-    );
+    screen.note(`Git remote ${remote} added: deploy with \`git push ${remote} ${source}\``);
   },
 });

@@ -7,7 +7,7 @@ import { offerRestore } from '../lib/data/app-trash.ts';
 import { stopsAtSites } from '../lib/sites/stops.ts';
 
 export default defineCommand({
-  args: { name: { is: 'optional' } },
+  args: { name: { is: 'optional', sameAs: 'app' } },
   flags: {
     ...APP_FLAGS,
     confirm: confirmFlag('NAME', 'app name, to confirm'),

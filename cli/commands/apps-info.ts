@@ -7,7 +7,7 @@ import { formatMoment } from '../lib/print/time.ts';
 import { urlToOpen } from '../../src/lib/names/app-urls.ts';
 
 export default defineCommand({
-  args: { name: { is: 'optional' } },
+  args: { name: { is: 'optional', sameAs: 'app' } },
   flags: APP_FLAGS,
   async run(context) {
     const { api, screen, args, world } = context;

@@ -5,7 +5,7 @@ import { UsageError } from '../lib/line/cli-error.ts';
 import { formatAgo, formatMoment } from '../lib/print/time.ts';
 
 export default defineCommand({
-  args: { name: { is: 'optional', summary: 'name or ID of a destroyed app or project' } },
+  args: { name: { is: 'optional', sameAs: 'app', summary: 'name or ID of a destroyed app or project' } },
   flags: {
     app: APP_FLAGS.app,
     as: { value: 'NEW', summary: 'restore it under another name' },

@@ -10,7 +10,7 @@ import { localPath } from '../lib/local-name.ts';
 
 export default defineCommand({
   ofApp: true,
-  args: { app: { is: 'optional', summary: 'name of the app; omit it if you use --app' } },
+  args: { app: { is: 'optional', sameAs: 'app', summary: 'name of the app; omit it if you use --app' } },
   flags: {
     output: { short: 'o', value: 'FOLDER', summary: 'folder to create (default: APP-export)' },
     skip: { value: 'NAMES', summary: 'volumes and databases to leave out, separated by commas' },

@@ -18,7 +18,7 @@ import { consentOf, type EvidencePath } from '../../src/api/hosts/evidence.ts';
 export default defineCommand({
   args: { dead: { is: 'required', summary: 'name or id of the dead peer' } },
   flags: {
-    with: { isOld: true, summary: 'the same as --peer' },
+    with: { isOld: true, sameAs: 'peer', summary: 'the same as --peer' },
     peer: { value: 'PEER', summary: 'host for the volumes that come from backups (default: Kith chooses)' },
     confirm: confirmFlag('NAME', 'name of the dead peer, to confirm'),
     force: FORCE_FLAG,

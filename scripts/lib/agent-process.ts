@@ -8,6 +8,7 @@ import { builtLauncher } from './built-kith.ts';
 import { killContainers, removeFromEngine } from './host-containers.ts';
 import { killHost, killHostAsync } from './host-processes.ts';
 
+const LOOPBACK = ['--host', '127.0.0.1', '--http', '0', '--api', '0', '--mesh', '0'];
 export const ROOT = join(import.meta.dirname, '..', '..');
 /** The launcher for CLI commands. Set KITH_PROGRAM to use an installed Kith instead of this checkout. */
 export const KITH = process.env['KITH_PROGRAM'] ?? join(ROOT, 'cli', 'kith');
@@ -64,23 +65,7 @@ export class AgentProcess {
     const [command, ...front] = network === undefined ? [program] : inNetwork(network, program);
     const child = spawn(
       command,
-      [
-        ...front,
-        'agent',
-        '--data',
-        dir,
-        '--name',
-        name,
-        '--host',
-        '127.0.0.1',
-        '--http',
-        '0',
-        '--api',
-        '0',
-        '--mesh',
-        '0',
-        ...args,
-      ],
+      [...front, 'agent', ...withLastValues(['--data', dir, '--name', name, ...LOOPBACK, ...args])],
       {
         stdio: ['ignore', 'pipe', log],
         // These clusters are short-lived, so a newer Node is not worth its download.
@@ -142,4 +127,18 @@ export class AgentProcess {
       if (this.ready.runtime === 'docker') await removeFromEngine(this.dir);
     }
   }
+}
+
+/** Lets a later flag replace an earlier one, because the agent rejects two values. */
+function withLastValues(words: readonly string[]): readonly string[] {
+  const flags = new Map<string, string[]>();
+  let current: string[] = [];
+  for (const word of words) {
+    if (word.startsWith('--')) {
+      current = [];
+      flags.set(word.replace(/=.*/s, ''), current);
+    }
+    current.push(word);
+  }
+  return [...flags.values()].flat();
 }

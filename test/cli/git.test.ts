@@ -63,15 +63,30 @@ test.each([
   expect(ran.stderr).not.toContain('Warning');
 });
 
-test('apps:create warns when it takes the remote of another app, and says how to undo that', async () => {
+test('apps:create keeps the remote of another app, and says how to change it', async () => {
   await using dir = await repository();
   await using stub = await StubApi.start();
   stub.on('POST /apps', appOf());
   gitIn(dir.path, 'remote', 'add', 'kith', 'http://ada:secret@production:5001/blog.git');
   const { stderr } = await runKith(['apps:create', '--host', stub.host], { cwd: dir.path });
-  expect(stderr).toContain('Git remote kith updated');
-  expect(stderr).toContain('`git remote set-url kith http://production:5001/blog.git`');
+  expect(gitIn(dir.path, 'remote', 'get-url', 'kith')).toBe('http://ada:secret@production:5001/blog.git');
+  expect(stderr).toContain('still leads to http://production:5001/blog.git');
+  expect(stderr).toContain('`kith git:remote -a blog');
   expect(stderr).not.toContain('secret');
+});
+
+test('a command rejects an app beside the remote of another app', async () => {
+  await using dir = await repository();
+  await using stub = await StubApi.start();
+  gitIn(dir.path, 'remote', 'add', 'chat', `http://${stub.host}/chat.git`);
+  for (const line of ['config:set A=1 -a shop -r chat', 'apps:destroy shop -r chat -c shop']) {
+    const ran = await runKith([...line.split(' '), '--host', stub.host], { cwd: dir.path });
+    expect([ran.status, ran.stderr]).toEqual([
+      2,
+      expect.stringContaining('does not point to the app "shop"'),
+    ]);
+  }
+  expect(stub.requests).toEqual([]);
 });
 
 test('git gets the password from the configured credential helper', async () => {

@@ -5,7 +5,7 @@ import { defineCommand } from '../../cli/lib/line/command.ts';
 import { ENV_FLAG, ONE_OFF_FLAGS } from '../../cli/lib/dynos/run/one-off.ts';
 import { parseArgs } from '../../cli/lib/line/parse-args.ts';
 import { commandNames, loadCommand } from '../../cli/commands.ts';
-import { flagWarnings, readConfig } from '../../agent/boot/config/config.ts';
+import { readConfig } from '../../agent/boot/config/config.ts';
 
 const command = defineCommand({
   ofApp: true,
@@ -152,21 +152,23 @@ test('rejects extra arguments', () => {
   expect(() => parseArgs('apps', none, ['extra'])).toThrow('Unexpected argument "extra"');
 });
 
-test('warns of a repeated flag that loses a value, without showing the values', () => {
-  const { flags, warnings } = parse(
-    'one',
-    '-a',
-    'blog',
-    '--app=shop',
-    '-n1',
-    '-n1',
-    '-t',
-    '-t',
-    '-eA',
-    '-eB',
-  );
-  expect(flags['app']).toBe('shop');
-  expect(warnings).toEqual(['--app is given 2 times. Only its last value counts']);
+test.each([
+  ['config:set A=1 -a shop -a chat', '--app takes one value, but got several'],
+  ['config:set A=1 -ashop --app=chat', '--app takes one value'],
+  ['peers --host a --host b', '--host takes one value'],
+  ['run ls -a shop -a chat', '--app takes one value'],
+  ['peers:replace pi --with a --peer b', '--peer takes one value'],
+  ['apps:destroy shop -a chat', 'NAME and --app have different values'],
+  ['export shop -a chat', 'APP and --app have different values'],
+])('rejects `%s`, which would drop a value', async (line, message) => {
+  const [name = '', ...words] = line.split(' ');
+  const command = await loadCommand(name);
+  expect(() => parseArgs(name, command, words)).toThrow(message);
+});
+
+test('accepts a repeated flag with the same value', () => {
+  const { flags, warnings } = parse('one', '-a', 'blog', '--app=blog', '-t', '-t', '-eA', '-eB');
+  expect([flags['app'], warnings]).toEqual(['blog', []]);
 });
 
 test.each([
@@ -198,8 +200,8 @@ test('every list of KEY=VALUE tells the parser its keys, unless it refuses or ke
   expect([...without].sort()).toEqual(['routing:set rules']);
 });
 
-test('the agent warns of a repeated flag, and uses its last value', () => {
-  const argv = ['--data', '/nonexistent', '--http', '81', '--http=82'];
-  expect(flagWarnings(argv)).toEqual(['--http is given 2 times. Only its last value counts']);
-  expect(readConfig(argv, {}).http).toBe(82);
+test('the agent rejects two values for one flag', () => {
+  const argv = ['--data', '/nonexistent', '--http', '81'];
+  expect(() => readConfig([...argv, '--http=82'], {})).toThrow('--http takes one value, but got several');
+  expect(readConfig([...argv, '--http=81'], {}).http).toBe(81);
 });

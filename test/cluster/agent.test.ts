@@ -137,7 +137,7 @@ test('rejects invalid settings with a message that names the problem', LONG, asy
   const loopback = ['--host', '127.0.0.1', '--http', '0', '--api', '0', '--mesh', '0'];
   expect(await refused(['--data', file, ...loopback])).toContain(`data directory "${file}"`);
   expect(await refused(['--data', dir, ...loopback, '--join', 'kith1.x'])).toContain('token is damaged');
-  expect(await refused(['--data', join(dir, 'b'), ...loopback, '--host', '203.0.113.9'])).toMatch(
+  expect(await refused(['--data', join(dir, 'b'), ...loopback.with(1, '203.0.113.9')])).toMatch(
     /203\.0\.113\.9/,
   );
 });

@@ -15,7 +15,7 @@ import {
   parseWebPorts,
 } from '../../../src/lib/settings/host-settings.ts';
 import { STEADY_MS } from '../../../src/outcomes/limits.ts';
-import { overridden } from '../../../src/lib/text/overridden.ts';
+import { conflictingKeys } from '../../../src/lib/text/overridden.ts';
 
 export const DYNO_DISK_MIB = 20_480;
 
@@ -175,8 +175,9 @@ export const AGENT_USAGE = [
 /** Precedence: flags, environment, config file, defaults. Throws `bad_request` naming the invalid setting. */
 export function readConfig(argv: readonly string[], env: NodeJS.ProcessEnv, logLevel = 'info'): AgentConfig {
   const flags = readFlags(argv);
+  mustNotRepeat(flags);
   const dir = findDataDir(argv, env);
-  const named = flags['config']?.at(-1) ?? env['KITH_CONFIG'];
+  const named = flags['config']?.[0] ?? env['KITH_CONFIG'];
   const known = Object.keys(SETTINGS);
   const file =
     named === undefined
@@ -191,7 +192,7 @@ export function readConfig(argv: readonly string[], env: NodeJS.ProcessEnv, logL
     const isOurs =
       setting !== 'host' || (fromEnv !== undefined && (isIPv6(fromEnv) || !/:\d+$|\//.test(fromEnv)));
     return (
-      flags[setting]?.at(-1) ??
+      flags[setting]?.[0] ??
       (isOurs && fromEnv !== undefined && fromEnv !== '' ? fromEnv : null) ??
       file[setting]?.() ??
       null
@@ -246,11 +247,17 @@ export function defaultDataDir(): string {
   return process.getuid?.() === 0 ? '/var/lib/kith' : join(homedir(), '.local', 'share', 'kith');
 }
 
-export function flagWarnings(argv: readonly string[]): readonly string[] {
-  return overridden(
-    Object.entries(readFlags(argv)).flatMap(([flag, values = []]) =>
-      values.map((value) => [`--${flag}`, value] as const),
-    ),
+function mustNotRepeat(flags: ReturnType<typeof readFlags>): void {
+  const [repeated] = conflictingKeys(
+    Object.entries(flags).flatMap(([flag, values = []]) => values.map((value) => [flag, value] as const)),
+  );
+  if (repeated === undefined) return;
+  throw new PlatformError(
+    'bad_request',
+    `Cannot start the agent: --${repeated} takes one value, but got several`,
+    {
+      hint: "Give it once. Separate a list's entries with commas",
+    },
   );
 }
 

@@ -7,8 +7,9 @@ import {
   localAgent,
   savedEntrances,
 } from '../api/known-clusters.ts';
-import { type KithRemote, kithRemotes } from '../deploys/push/git.ts';
+import { type KithRemote, kithRemotes, remoteApp } from '../deploys/push/git.ts';
 import { shellQuote } from '../print/quote.ts';
+import { UsageError } from './cli-error.ts';
 import type { Command, CommandContext } from './command.ts';
 import { type Context, REMOTE_DEFAULT } from './context.ts';
 import { flagsOf } from './parse-args.ts';
@@ -22,10 +23,12 @@ type Lead = { readonly remote: KithRemote; readonly isFollowed: boolean };
 
 export async function chooseCluster(context: CommandContext, name: string, command: Command): Promise<void> {
   const { flags, args, world, screen } = context;
-  if (flags['host'] !== undefined) return keepHintsAt(context, context.namedHost);
-  if (flags['data'] !== undefined) return keepHintsAt(context, addressOf(context.endpoint));
   const specs = flagsOf(name, command);
   const given = flags['app'] ?? args['app'] ?? (name.startsWith('apps:') ? args['name'] : undefined);
+  if (specs['remote'] === APP_FLAGS.remote && flags['remote'] !== undefined)
+    await mustAgree(context, command);
+  if (flags['host'] !== undefined) return keepHintsAt(context, context.namedHost);
+  if (flags['data'] !== undefined) return keepHintsAt(context, addressOf(context.endpoint));
   const infers =
     (specs['remote'] === APP_FLAGS.remote || (name === 'git:remote' && given === undefined)) && !flags['all'];
   const app = given ?? (infers ? world.env['KITH_APP'] : undefined);
@@ -39,6 +42,17 @@ export async function chooseCluster(context: CommandContext, name: string, comma
   screen.cluster = () => describe(context, lead);
   // The question comes before any change.
   if (specs['confirm'] !== undefined) screen.sayCluster();
+}
+
+/** @throws UsageError if the line names an app, and `--remote` names another */
+async function mustAgree({ flags, args, world, remote }: CommandContext, command: Command): Promise<void> {
+  const [arg = ''] = Object.entries(command.args ?? {}).find(([, { sameAs }]) => sameAs === 'app') ?? [];
+  const app = flags['app'] ?? args[arg];
+  if (!app || app === (await remoteApp(world, remote))) return;
+  throw new UsageError(
+    `The git remote "${remote}" does not point to the app "${app}"`,
+    'Name either the app or the remote. To choose a cluster, use --host',
+  );
 }
 
 /** Follows the remote that supplies the app's name. */

@@ -15,7 +15,7 @@ import {
 } from './specs.ts';
 import { suggest } from './suggest.ts';
 import { appMentions, splitTrailing } from './trailing-flags.ts';
-import { overridden, type Pair } from '../../../src/lib/text/overridden.ts';
+import { conflictingKeys, overridden, type Pair } from '../../../src/lib/text/overridden.ts';
 
 const SITE_FLAG = /^--site(?:=|$)/;
 
@@ -95,14 +95,36 @@ export function parseArgs(name: string, command: Command, words: readonly string
   const args =
     flags['help'] === true ? {} : placeArgs(command.args ?? {}, positional, filledArgs(specs, flags), hint);
   const isAppOpen = mentions.length > 0 && !given.has('app') && !given.has('remote');
-  const warnings = [
-    ...overridden(
-      valued.flatMap(([flag, value]) => (specs[flag]?.kind === 'list' ? [] : [[`--${flag}`, value]])),
-    ),
-    ...overriddenKeys(specs, flags),
-    ...overriddenKeys(command.args ?? {}, args),
-  ];
+  if (flags['help'] !== true) mustNotConflict(command, specs, valued, args);
+  const warnings = [...overriddenKeys(specs, flags), ...overriddenKeys(command.args ?? {}, args)];
   return { flags, args, given: valued, warnings, notes, ...(isAppOpen && { mentions }) };
+}
+
+/** The error omits the values, which may be secret. */
+function mustNotConflict(
+  command: Command,
+  specs: FlagSpecs,
+  given: readonly Pair[],
+  args: Parsed['args'],
+): void {
+  const single = given.flatMap(([flag, value]): readonly Pair[] =>
+    specs[flag]?.kind === 'list' ? [] : [[specs[flag]?.sameAs ?? flag, value]],
+  );
+  const [repeated] = conflictingKeys(single);
+  if (repeated !== undefined) {
+    const hint = command.endsFlags === true ? '. To pass a flag on, put `--` before the command' : '';
+    throw new UsageError(
+      `--${repeated} takes one value, but got several`,
+      `Give it once, or run the command once for each value${hint}`,
+    );
+  }
+  for (const [arg, { sameAs }] of Object.entries(command.args ?? {})) {
+    if (args[arg] !== undefined && single.some(([flag, value]) => flag === sameAs && value !== args[arg]))
+      throw new UsageError(
+        `${arg.toUpperCase()} and --${sameAs} have different values`,
+        'Give only one of them',
+      );
+  }
 }
 
 function overriddenKeys(specs: FlagSpecs | ArgSpecs, values: Parsed['flags']): readonly string[] {

@@ -12,6 +12,8 @@ export type FlagSpec = {
   readonly summary: string;
   /** The argument that this flag can stand for. A boolean flag gives it its own name: `--off` means `off`. */
   readonly fills?: string;
+  /** The flag that has the same meaning. The parser rejects different values. */
+  readonly sameAs?: string;
   /** An earlier spelling. It still works, but help omits it. */
   readonly isOld?: boolean;
   /**
@@ -27,6 +29,8 @@ export type FlagSpecs = Readonly<Record<string, FlagSpec>>;
 export type ArgSpec = {
   readonly is: 'required' | 'optional' | 'rest';
   readonly summary?: string;
+  /** The flag that has the same meaning. The parser rejects different values. */
+  readonly sameAs?: string;
   readonly pairs?: PairsIn;
 };
 export type ArgSpecs = Readonly<Record<string, ArgSpec>>;

@@ -149,7 +149,7 @@ export function readRest({ command = '', task, rest, isForeign }: Wish, reading:
       if (other !== null) {
         foreign.push({ flag, value, task: other.task });
         if (other.task.flag) flags.push(other.task.flag, ...values);
-      } else if (name === 'app' && value !== undefined) flagged = value;
+      } else if (name === 'app' && value !== undefined && value === (flagged ?? value)) flagged = value;
       else flags.push(takesValue || isGroup ? flag : word, ...values);
     }
   }
