@@ -33,7 +33,7 @@ install_tool() {
   log=$(mktemp) HINTS=()
   ! with_app npm install --loglevel error --global "$@" </dev/null >"$log" 2>&1 || return 0
   indent <"$log"
-  if_said "$log" 'code (ETARGET|E404)' 'The npm registry has no such version. Correct it, and push again.'
+  if_said "$log" 'code (ETARGET|E404)' 'The npm registry has no such version. Correct it in package.json or in the version file, and push again.'
   return 1
 }
 

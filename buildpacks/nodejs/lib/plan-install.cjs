@@ -40,31 +40,40 @@ function versionByLockfile(name) {
   return { 5: '7', 6: '8' }[format] ?? '10';
 }
 
-/**
- * Narrows `range` to engines.pnpm, which pnpm enforces. Returns engines.pnpm if the two do not overlap.
- */
-function suitedToEngines(range) {
-  const wanted = manifest.engines?.pnpm;
+/** Narrows `range` to `wanted`. Returns `wanted` if the two do not overlap. */
+function narrowed(range, wanted) {
   try {
     const semver = require(`${process.argv[2]}/node_modules/semver`);
-    if (semver.subset(range, wanted)) return range;
-    if (!semver.intersects(range, wanted)) return wanted;
+    // The semver of npm 6 has no `subset`.
+    if (semver.subset?.(range, wanted)) return range;
+    if (!semver.intersects(range, wanted) || semver.subset?.(wanted, range)) return wanted;
     const choices = new semver.Range(wanted).range.split('||');
     return choices.map((choice) => `${range} ${choice}`).join(' || ');
   } catch {
-    // engines.pnpm is missing, or is a remark such as "please use npm".
+    // `wanted` is missing, or is a remark such as "please use npm".
     return range;
   }
+}
+
+/** The lockfile's version, within what `engines` or `.bun-version` asks for. */
+function versionByEngines(name) {
+  const range = versionByLockfile(name);
+  const ofFile = name === 'bun' ? /\d\S*/.exec(text('.bun-version'))?.[0] : undefined;
+  const version = narrowed(range, ofFile ?? manifest.engines?.[name]);
+  // In a project of modern Yarn, engines.yarn often names the Yarn 1 that only launches it.
+  return name === 'yarn' && isClassic(version) && !isClassic(range) ? range : version;
+}
+
+function isClassic(version) {
+  return /^[^\d]*[01](\.|$)/.test(version);
 }
 
 const found = LOCKFILES.filter(([file]) => existsSync(file));
 const pin = pinned();
 const [lockfile, manager] = found.find(([, name]) => name === pin.name) ??
   found[0] ?? ['', pin.name ?? 'npm'];
-const byLockfile = versionByLockfile(manager);
-const version =
-  (manager === pin.name && pin.version) || (manager === 'pnpm' ? suitedToEngines(byLockfile) : byLockfile);
-const isModernYarn = manager === 'yarn' && !/^[^\d]*[01](\.|$)/.test(version);
+const version = (manager === pin.name && pin.version) || versionByEngines(manager);
+const isModernYarn = manager === 'yarn' && !isClassic(version);
 const packages = { npm: '', yarn: isModernYarn ? `@yarnpkg/cli-dist@${version}` : `yarn@${version}` };
 const others = found.filter(([, name]) => name !== manager).map(([file]) => file);
 

@@ -172,6 +172,20 @@ test('selects a pnpm version that satisfies engines.pnpm', async () => {
   expect(await chosen('please use npm')).toBe('pnpm@10');
 });
 
+test('honours the pins of Yarn and Bun', async () => {
+  await using dir = await tempDir();
+  const { targets } = await makeHostTools(dir.path, process.env['PATH'] ?? '');
+  const chosen = async (files: Files, engines: object) =>
+    (await plan('plan-install.cjs', { 'package.json': json({ engines }), ...files }, targets[1] ?? ''))[3];
+  const [classic, modern] = [{ 'yarn.lock': '' }, { 'yarn.lock': '__metadata:\n  version: 8\n' }];
+  expect(await chosen(classic, { yarn: '1.19.0' })).toBe('yarn@1.19.0');
+  expect(await chosen(classic, { yarn: '>=1' })).toBe('yarn@1.22.22');
+  expect(await chosen(modern, { yarn: '4.1.0' })).toBe('@yarnpkg/cli-dist@4.1.0');
+  expect(await chosen(modern, { yarn: '1.22.x' })).toBe('@yarnpkg/cli-dist@4');
+  expect(await chosen({ 'bun.lock': '' }, { bun: '1.2.x' })).toBe('bun@1.2.x');
+  expect(await chosen({ 'bun.lock': '', '.bun-version': 'v1.2.3\r\n' }, { bun: '1' })).toBe('bun@1.2.3');
+});
+
 test('finds the development dependencies that start commands use through scripts and options', async () => {
   const devDependencies = { 'cross-env': '7', nodemon: '3', 'ts-node': '10', tsx: '4', typescript: '7' };
   const kept = async (all: Readonly<Record<string, string>>, files: Files = {}, web = 'npm start') =>
