@@ -6,7 +6,7 @@ import { replaceFile } from '../../../outside/replace.ts';
 import type { PushedCommit } from '../../../src/ledger/releases/latest-push.ts';
 import { exists } from '../../lib/files/disk.ts';
 import { loadHistory, type FetchBundle, type HistoryStore } from './bundles.ts';
-import { mustGit, outputOf, type Quarantine } from './git-process.ts';
+import { mustGit, outputOf, tryGit, type Quarantine } from './git-process.ts';
 import { staleEntries } from '../../lib/files/stale-entries.ts';
 import { mendRepo } from './mend-repo.ts';
 
@@ -55,8 +55,12 @@ export async function refreshRepo(
   if (latest === null) return;
   const heads = (await mustGit(repo, ['for-each-ref', '--format=%(objectname)', ...DEPLOY_REFS])).split('\n');
   if (heads.includes(latest.commit)) return;
+  // Releases up to 0.24.0 may name an annotated tag, which cannot be a branch.
+  const commit = `${latest.commit}^{commit}`;
+  const known = await tryGit(repo, ['rev-parse', '--verify', '--quiet', commit]);
+  if (known !== null && heads.includes(known)) return;
   const ref = await loadHistory(store, latest.bundles, fetch);
-  await mustGit(repo, ['update-ref', ref, latest.commit]);
+  await mustGit(repo, ['update-ref', ref, commit]);
   await mustGit(repo, ['symbolic-ref', 'HEAD', ref]);
 }
 

@@ -49,6 +49,8 @@ export async function storeHistory(
     if (tip === null || tip.base !== base) break;
     // Commits that a forced push removed must leave the chain.
     if (!(await isAncestor(repo, tip.commit, commit, quarantine))) break;
+    // Releases up to 0.24.0 may name an annotated tag, on which no bundle can build.
+    if ((await tryGit(repo, ['cat-file', '-t', tip.commit], quarantine)) !== 'commit') break;
     bundleBases.push(id);
     base = tip.commit;
   }

@@ -10,6 +10,7 @@ import { hasWholeHistory, isAncestor, storeHistory } from './bundles.ts';
 import { tryGit } from './git-process.ts';
 import type { Push, RefUpdate } from './push-hook.ts';
 import { sizeRefusal } from './push-limits.ts';
+import { commitOf, NOBODY, pushCommand, refRefusal, targetRefusal } from './ref-refusal.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import { listSome } from '../../../src/lib/text/list-some.ts';
@@ -38,7 +39,8 @@ type Deploy = DeployParts & {
   readonly onOutcome?: (outcome: BuildOutcome) => void;
 };
 
-const NOBODY = /^0+$/;
+/** Git makes these of `v2:main` while the branch does not exist. They would make its name ambiguous. */
+const DEPLOY_TAGS = DEPLOY_REFS.map((ref) => ref.replace('/heads/', '/tags/'));
 
 /**
  * Builds and releases a push to `main` or `master`. Other refs are accepted without a build.
@@ -46,12 +48,19 @@ const NOBODY = /^0+$/;
  * @returns whether git may update the refs
  */
 export async function deployPush(parts: Deploy, push: Push, say: (line: string) => void): Promise<boolean> {
+  const tag = push.updates.find((each) => DEPLOY_TAGS.includes(each.ref) && !NOBODY.test(each.new));
+  const misnamed = tag === undefined ? null : await targetRefusal(parts.repo, tag, push);
+  if (misnamed !== null) return reject(say, misnamed);
   const deploys = push.updates.filter(({ ref }) => DEPLOY_REFS.includes(ref));
   const [update] = deploys;
   if (update === undefined) {
-    const branch = push.updates[0]?.ref.replace(/^refs\/heads\//, '') ?? '';
     say('Pushed to neither main nor master: nothing was built.');
-    say(`To deploy this branch: git push <remote> ${branch}:main`);
+    const [first] = push.updates;
+    const commit = first === undefined ? null : await commitOf(parts.repo, first, push);
+    const branch = /^refs\/heads\/(.*)/.exec(first?.ref ?? '')?.[1];
+    if (commit === null) return true;
+    if (branch === undefined) say(`To deploy its commit: ${pushCommand(commit, 'main')}`);
+    else say(`To deploy this branch: git push <remote> ${branch}:main`);
     return true;
   }
   const reason =
@@ -83,9 +92,11 @@ async function refusal(parts: Deploy, update: RefUpdate, push: Push): Promise<st
   const stands = (await tryGit(parts.repo, ['rev-parse', '--verify', '--quiet', update.ref])) ?? '';
   const isAsSeen = NOBODY.test(update.old) ? stands === '' : stands === update.old;
   if (!isAsSeen) return 'another push arrived in the meantime: fetch first, then push again.';
-  if ((await tryGit(parts.repo, ['cat-file', '-e', `${update.new}^{commit}`], push.quarantine)) === null)
-    return `${update.ref} must point to a commit.`;
-  return sizeRefusal(parts.repo, update.new, push.quarantine);
+  return (
+    (await targetRefusal(parts.repo, update, push)) ??
+    (await refRefusal(parts.repo, push)) ??
+    (await sizeRefusal(parts.repo, update.new, push.quarantine))
+  );
 }
 
 async function build(

@@ -1,11 +1,13 @@
 import { spawn } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { chown, readFile, readdir, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, test, vi } from 'vitest';
+import { archiveOf } from '../../../agent/deploys/git/app-repo.ts';
+import { storeHistory } from '../../../agent/deploys/git/bundles.ts';
 import { FakeHost } from '../builds/fake-host.ts';
 import { writeFiles, type Files } from '../builds/build-peer.ts';
 import { eventually } from '../../helpers/eventually.ts';
@@ -128,6 +130,69 @@ test('builds master like main, and rejects pushing both or deleting the deployed
   expect((await copy.git('push', url, 'main:master')).status).toBe(0);
   expect(one.localPeer.current(one.app.id).number).toBe(2);
   expect((await copy.git('push', url, ':master')).status).toBe(1);
+});
+
+test('refuses a tag as main before the build, and names a push that works', async () => {
+  await using one = await openOne();
+  await using copy = await workingCopy();
+  const url = one.peer.url(one.app);
+  // Git asks for the tag "main" at first, and for the branch once that exists.
+  for (const [tag, release] of [['v1', 1], ['v2', 2]] as const) {
+    const commit = await copy.commit({ Procfile: `web: ${tag}` });
+    await copy.git('tag', '-am', 'inner', `inner-${tag}`);
+    await copy.git('tag', '-am', 'outer', tag, `inner-${tag}`);
+    const { status, output } = await copy.git('push', url, `${tag}:main`);
+    expect([status, one.localPeer.current(one.app.id).number]).toEqual([1, release]);
+    const [, refspec = ''] = /`git push kith (\S+)`/.exec(output) ?? [];
+    expect((await copy.git('push', url, refspec)).status).toBe(0);
+    expect((await copy.git('ls-remote', '--refs', url)).output).toBe(`${commit}\trefs/heads/main\n`);
+  }
+});
+
+test('releases nothing if git would refuse any ref of the push', async () => {
+  await using one = await openOne();
+  await using copy = await workingCopy();
+  const url = one.peer.url(one.app);
+  await copy.commit({ Procfile: 'web: x' });
+  await copy.git('tag', '-am', 'one', 'v1');
+  await copy.git('push', url, 'main:topic', 'main:refs/heads/master/old');
+  for (const refs of [
+    ['main:master'],
+    ['main^{tree}:refs/heads/main'],
+    ['main', 'main:refs/heads/topic/a'],
+    ['--atomic', 'main', 'v1:refs/heads/other'],
+    ['main', 'main:refs/heads/a', 'main:refs/heads/a/b'],
+    ['main', 'main:refs/odd'],
+  ]) {
+    const { status, output } = await copy.git('push', url, ...refs);
+    expect(output, refs.join(' ')).toMatch(/Push rejected, (?:git would refuse .*: \S|main must point)/);
+    expect([status, one.localPeer.current(one.app.id).number]).toEqual([1, 1]);
+  }
+  expect((await copy.git('push', '--atomic', url, 'main', 'v1', ':topic')).status).toBe(0);
+});
+
+test('serves clones and pushes at every peer after a release that names a tag', async () => {
+  const [localPeer, mesh] = [new FakeHost(), new MemoryMesh()];
+  await using a = await openGitPeer('a', localPeer, mesh, ['b']);
+  await using b = await openGitPeer('b', localPeer, mesh, ['a']);
+  const app = localPeer.createApp('blog');
+  await using copy = await workingCopy();
+  const commit = await copy.commit({ Procfile: 'web: x', big: randomBytes(50_000).toString('hex') });
+  await copy.git('tag', '-am', 'one', 'v1');
+  const tag = (await copy.git('rev-parse', 'v1')).output.trim();
+  const repo = join(copy.path, '.git');
+  const quarantine = { objects: join(repo, 'objects'), alternates: '' };
+  const history = await storeHistory({ repo, blobs: a.blobs }, { ref: 'refs/heads/main', commit: tag }, quarantine, []);
+  const source = archiveOf(repo, tag, quarantine);
+  const ids = { app: app.id, build: randomUUID(), act: randomUUID(), user: 'me@example.com', request: null };
+  await a.builds.run({ ...ids, ...history, source, version: tag, isFolder: true }, () => undefined);
+  expect(localPeer.current(app.id).slug?.commit).toBe(tag);
+
+  expect((await copy.git('clone', '-q', a.url(app), '../clone')).status).toBe(0);
+  expect((await copy.git('-C', '../clone', 'rev-parse', 'main')).output).toContain(commit);
+  const next = await copy.commit({ Procfile: 'web: y' });
+  expect((await copy.git('push', a.url(app), 'main')).status).toBe(0);
+  expect((await copy.git('ls-remote', b.url(app), 'main')).output).toContain(next);
 });
 
 test('rejects a non-fast-forward push unless it is forced', async () => {
