@@ -4,17 +4,18 @@
  */
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { text } from 'node:stream/consumers';
+import { buffer } from 'node:stream/consumers';
+import { UNTIL_STUCK } from '../../../outside/run.ts';
 import { basesToKeep } from '../../../src/hosts/blobs/bundle-chain.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import { removeIfDamaged } from '../../lib/files/remove-if-damaged.ts';
-import { mustGit, outputOf, tryGit, type Quarantine } from './git-process.ts';
+import { outputOf, runGit, tryGit, type Quarantine } from './git-process.ts';
 
 export type Tip = { readonly commit: string; readonly ref: string };
-/** `base` is the commit that the bundle builds on. */
-type Header = Tip & { readonly base: string | null };
+/** `base` is the commit that the bundle builds on, and `packAt` the offset of its pack. */
+type Header = Tip & { readonly base: string | null; readonly packAt: number };
 
 export type HistoryStore = {
   readonly repo: string;
@@ -24,8 +25,6 @@ export type HistoryStore = {
 export type FetchBundle = (bundle: BlobId) => Promise<void>;
 
 const HEADER = /^# v2 git bundle\n(?:-(\w+).*\n)?(\w+) (refs\/heads\/(?:main|master))\n/;
-/** Git before 2.40 accepts a bundle only if a ref leads to the commit that it builds on. */
-const BASE_REF = 'refs/kith/base';
 
 /**
  * Stores the history of a push. `git bundle` cannot do this, because no ref exists while a push is in quarantine.
@@ -49,7 +48,7 @@ export async function storeHistory(
     if (tip === null || tip.base !== base) break;
     // Commits that a forced push removed must leave the chain.
     if (!(await isAncestor(repo, tip.commit, commit, quarantine))) break;
-    // Releases up to 0.24.0 may name an annotated tag, on which no bundle can build.
+    // Releases up to 0.24.0 may name an annotated tag. Agents of that time cannot load a bundle that builds on one.
     if ((await tryGit(repo, ['cat-file', '-t', tip.commit], quarantine)) !== 'commit') break;
     bundleBases.push(id);
     base = tip.commit;
@@ -78,7 +77,6 @@ export async function loadHistory(
       return null;
     });
   }
-  await tryGit(store.repo, ['update-ref', '-d', BASE_REF]);
   if (ref === null) throw failures[0];
   return ref;
 }
@@ -98,14 +96,13 @@ async function loadBundle({ repo, blobs }: HistoryStore, id: BlobId, fetch: Fetc
 async function unbundle(repo: string, path: string): Promise<string> {
   const header = await headerOf(path);
   if (header === null) throw new PlatformError('internal', `"${path}" is not a git bundle of a branch`);
-  const { base, commit, ref } = header;
+  const { base, commit, ref, packAt } = header;
   if (await hasWholeHistory(repo, commit)) return ref;
-  if (base !== null) {
-    if (!(await hasWholeHistory(repo, base)))
-      throw new PlatformError('unavailable', `The commits up to ${base.slice(0, 8)} are missing`);
-    await mustGit(repo, ['update-ref', BASE_REF, base]);
-  }
-  await mustGit(repo, ['bundle', 'unbundle', path]);
+  if (base !== null && !(await hasWholeHistory(repo, base)))
+    throw new PlatformError('unavailable', `The commits up to ${base.slice(0, 8)} are missing`);
+  // `git bundle unbundle` would refuse a base that is a tag, and before Git 2.40 one that no ref leads to.
+  await using input = createReadStream(path, { start: packAt });
+  await runGit(repo, ['index-pack', '--stdin', '--fix-thin'], { ...UNTIL_STUCK, input });
   return ref;
 }
 
@@ -131,6 +128,9 @@ export async function hasWholeHistory(
 }
 
 async function headerOf(path: string): Promise<Header | null> {
-  const [, base = null, commit, ref] = HEADER.exec(await text(createReadStream(path, { end: 1024 }))) ?? [];
-  return commit === undefined || ref === undefined ? null : { base, commit, ref };
+  const start = await buffer(createReadStream(path, { end: 1024 }));
+  const [, base = null, commit, ref] = HEADER.exec(start.toString()) ?? [];
+  return commit === undefined || ref === undefined
+    ? null
+    : { base, commit, ref, packAt: start.indexOf('\n\n') + 2 };
 }

@@ -137,7 +137,10 @@ test('refuses a tag as main before the build, and names a push that works', asyn
   await using copy = await workingCopy();
   const url = one.peer.url(one.app);
   // Git asks for the tag "main" at first, and for the branch once that exists.
-  for (const [tag, release] of [['v1', 1], ['v2', 2]] as const) {
+  for (const [tag, release] of [
+    ['v1', 1],
+    ['v2', 2],
+  ] as const) {
     const commit = await copy.commit({ Procfile: `web: ${tag}` });
     await copy.git('tag', '-am', 'inner', `inner-${tag}`);
     await copy.git('tag', '-am', 'outer', tag, `inner-${tag}`);
@@ -182,7 +185,12 @@ test('serves clones and pushes at every peer after a release that names a tag', 
   const tag = (await copy.git('rev-parse', 'v1')).output.trim();
   const repo = join(copy.path, '.git');
   const quarantine = { objects: join(repo, 'objects'), alternates: '' };
-  const history = await storeHistory({ repo, blobs: a.blobs }, { ref: 'refs/heads/main', commit: tag }, quarantine, []);
+  const history = await storeHistory(
+    { repo, blobs: a.blobs },
+    { ref: 'refs/heads/main', commit: tag },
+    quarantine,
+    [],
+  );
   const source = archiveOf(repo, tag, quarantine);
   const ids = { app: app.id, build: randomUUID(), act: randomUUID(), user: 'me@example.com', request: null };
   await a.builds.run({ ...ids, ...history, source, version: tag, isFolder: true }, () => undefined);
