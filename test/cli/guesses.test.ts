@@ -172,6 +172,27 @@ describe('with a cluster', () => {
     expect(stderr).not.toContain('apps:destroy');
   });
 
+  test.each([
+    ['stop worker.1', ['ps:scale worker=0 -a shop', 'ps:scale worker=1 -a shop']],
+    ['stop web.2 -a shop', ['ps:stop web.2 -a shop']],
+    ['kill run.4711 -a shop', ['ps:stop run.4711 -a shop']],
+    ['stop wroker -a shop', ['ps:scale TYPE=0 -a shop', 'ps:scale TYPE=1 -a shop']],
+    ['start worker clock', ['ps:scale worker=1 clock=1 -a shop']],
+    ['start worker.1 -a gone', ['ps:scale worker=1 -a gone']],
+    ['compose start db', ['ps:scale worker=3 -a blog-db']],
+    ['service scale shop worker=3 clock=1', ['ps:scale worker=3 clock=1 -a shop']],
+    ['container restart web.1 worker -a shop', ['ps:restart web.1 -a shop', 'ps:restart worker -a shop']],
+    ['exec worker.1 bash', ['ps:exec -a shop --dyno worker.1 bash']],
+    ['down -a blog-db', ['ps:scale worker=0 -a blog-db']],
+    ['rollout undo deployment/shop --to-revision=3', ['rollback v3 -a shop']],
+    ['rm worker', ['ps:exec -a shop']],
+    ['ps:restrat worker -a blog-db', ['ps:restart worker -a blog-db']],
+    ['config:sett A=hunter2 -a blog-db', ['config:set A=VALUE -a blog-db']],
+  ])('the advice for `%s` has only what the line names', async (line, meant) => {
+    const { stderr } = await kith(line, { KITH_APP: 'shop' });
+    expect(stderr.match(/(?<=`kith )(?!help)[^`]+/g)).toEqual(meant);
+  });
+
   test('a hint says that it has hidden a value', async () => {
     expect((await kith('config set COLOR=red -a shop')).stderr).toContain('in place of VALUE');
   });

@@ -48,7 +48,7 @@ async function runLine(line: Line, world: World): Promise<number> {
     }
     const [name, rest] = nameOf(words);
     const entry = findCommand(name);
-    if (entry === null) throw unknownCommand(name);
+    if (entry === null) throw await unknownCommand(name, rest);
     // This short name of cluster:restore is also the first guess after a mistake.
     if (name === 'restore' && rest.length === 0) {
       const { adviceFor } = await import('../../../src/lib/manual/find-task.ts');
@@ -179,7 +179,7 @@ function nameOf([first, ...rest]: readonly string[]): readonly [name: string, re
   return [first, rest];
 }
 
-function unknownCommand(name: string): CliError {
+async function unknownCommand(name: string, rest: readonly string[]): Promise<CliError> {
   if (name.startsWith('-')) {
     const hint = 'Write flags after the command: `kith peers --host 10.0.0.2:5001`';
     return new CliError(`Expected a command, got "${name}"`, { hint, exit: 127 });
@@ -192,6 +192,8 @@ function unknownCommand(name: string): CliError {
   const help = hasTopic
     ? `See \`kith help ${topic}\` for the commands of this topic`
     : 'See `kith help` for all topics';
-  const hint = meant === null ? help : `Did you mean \`kith ${meant}\`?`;
+  // Without the rest of the line, the command could act on more, or on the folder's app.
+  const { showLine } = await import('./guesses/own-line.ts');
+  const hint = meant === null ? help : `Did you mean \`${showLine([meant, ...rest])}\`?`;
   return new UnknownCommandError(name, hint);
 }

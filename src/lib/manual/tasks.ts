@@ -34,6 +34,12 @@ export type Task = {
   readonly advice: string;
   /** Replaces `advice` if the line names something in an app, such as a file. */
   readonly forPart?: string;
+  /** Replaces `advice` if the line names an app. */
+  readonly forApp?: string;
+  /** Follows `advice` if the line names neither an app nor a part of one. */
+  readonly forProject?: string;
+  /** Set if the line may name dynos or a release. See cli/lib/line/guesses/named-parts.ts. */
+  readonly verb?: 'stop' | 'restart' | 'rollback';
   /** The section of the manual, below docs/. */
   readonly page: string;
 };
@@ -82,19 +88,22 @@ const APPS: readonly Task[] = [
     typed: `[${UNIT}] stop|kill|pause|halt|shutdown|suspend`,
     asked: 'turn off, keep stopped',
     advice:
-      'To stop an app and keep it stopped, run `kith ps:scale TYPES=0 -a APP`\nTo start it again, run `kith ps:scale TYPES=N -a APP`. To stop a whole Compose project, run `kith compose:down`',
+      'To stop dynos and keep them stopped, run `kith ps:scale TYPES=0 -a APP`\nTo start them again, run `kith ps:scale TYPES=N -a APP`',
+    forProject: 'To stop a whole Compose project, run `kith compose:down`',
+    verb: 'stop',
     page: 'dynos/running.md#scale-and-restart',
   },
   {
     typed: `[${UNIT}] start|unpause|resume`,
-    advice:
-      'To start a stopped app, run `kith ps:scale TYPES=N -a APP`. To start a whole Compose project, run `kith compose:up`',
+    advice: 'To start stopped dynos, run `kith ps:scale TYPES=N -a APP`',
+    forProject: 'To start a whole Compose project, run `kith compose:up`',
     page: 'dynos/running.md#scale-and-restart',
   },
   {
     typed: `[${UNIT}|rollout] restart|reload|recreate [deployment], delete pod|po`,
     flags: { 'compose:up': '--force-recreate' },
     command: 'ps:restart',
+    verb: 'restart',
     advice: 'To restart an app, run `kith ps:restart -a APP`',
     page: 'dynos/running.md#scale-and-restart',
   },
@@ -280,6 +289,7 @@ const DEPLOYS: readonly Task[] = [
     command: 'compose:down',
     advice:
       'To stop a Compose project, run `kith compose:down`. With -v, it also destroys the apps and their data\nFor an app without a Compose file, run `kith ps:scale TYPES=0 -a APP` to stop it, or `kith apps:destroy -a APP` to delete it',
+    forApp: 'To stop only this app, run `kith ps:scale TYPES=0 -a APP`',
     page: 'deploys/projects.md#stop-start-and-destroy',
   },
   {
@@ -325,6 +335,7 @@ const DEPLOYS: readonly Task[] = [
   },
   {
     typed: `rollout undo [deployment], ${UNIT} rollback, revert`,
+    verb: 'rollback',
     advice: 'To go back to the previous release, run `kith rollback -a APP`',
     page: 'deploys/releases.md#roll-back-a-release',
   },

@@ -2,6 +2,7 @@ import { adviceFor, taskOfFlag } from '../../../../src/lib/manual/find-task.ts';
 import { nameSite } from '../../../../src/lib/text/name-site.ts';
 import { ExtraArgumentError, NoAppError, type CliError } from '../cli-error.ts';
 import { fillAdvice, type Facts } from './fill-advice.ts';
+import { adviceForParts, partsIn } from './named-parts.ts';
 import { SHELL, showLine, withApp } from './own-line.ts';
 import type { Rest, Wish } from './read-line.ts';
 import type { Surroundings } from './surroundings.ts';
@@ -25,17 +26,19 @@ export type Guess = {
 const APPS_SHOWN_MAX = 8;
 /** Docker users run these clients in a database's container. For an add-on, Kith has commands instead. */
 const CLIENT = /^(?:psql|pg_dump|pg_restore|redis-cli)$/;
+const JOBS = 'Scaling leaves scheduled jobs running. To pause them, run `kith schedule:pause -a APP`';
 const ONE_OFF = 'To run a command in an app, run `kith run -a APP bash`';
 
 /** The hint for a guess, or null if there is nothing to add. */
 export async function advise(guess: Guess, around: Surroundings): Promise<string | null> {
-  const [main, flags] = [[...mainLines(guess), ...clientLines(guess)], flagLines(guess)];
-  if (main.length + flags.length === 0) return null;
+  const [usualLines, flags] = [[...mainLines(guess), ...clientLines(guess)], flagLines(guess)];
+  if (usualLines.length + flags.length === 0) return null;
   const facts = {
     ...(await factsFor(guess, around)),
     count: countIn(guess.rest),
     memoryMiB: memoryIn(guess.rest),
   };
+  const main = narrowed(guess, usualLines, facts);
   // The flags of `docker run` are about the new app.
   const ofFlags = facts.image === undefined ? facts : { ...facts, app: facts.newApp };
   const lines = [
@@ -58,17 +61,39 @@ export async function advise(guess: Guess, around: Surroundings): Promise<string
   return nameSite(lines.join('\n'), places.get('site'));
 }
 
+/** Keeps the task's advice to what the line names. */
+function narrowed({ wish, rest }: Guess, lines: readonly string[], facts: Facts): readonly string[] {
+  const { task } = wish;
+  if (task === undefined) return lines;
+  // As in `rm worker`, in the app's folder.
+  const namesPart = partsIn(rest).some(
+    ({ type, isDyno }) => isDyno || facts.formation?.some((each) => each.type === type),
+  );
+  if (task.forPart !== undefined && namesPart) return [task.forPart];
+  if (lines[0] !== task.advice) return lines;
+  if (task.forApp !== undefined && rest.app !== undefined) return [task.forApp];
+  const forParts = adviceForParts(wish, rest, facts.formation ?? []);
+  if (forParts !== null || rest.plain.length > 0) return forParts ?? lines;
+  const forProject = rest.app === undefined ? task.forProject : undefined;
+  return [
+    ...lines,
+    ...(task.verb === 'stop' ? [JOBS] : []),
+    ...(forProject === undefined ? [] : [forProject]),
+  ];
+}
+
 async function factsFor(guess: Guess, around: Surroundings): Promise<Facts> {
-  const { wish, rest, words, usual, apps } = guess;
+  const { wish, rest, words, needsApp, usual, apps } = guess;
   const likely = rest.app ?? usual ?? (apps.length === 1 && rest.plain.length === 0 ? apps[0] : undefined);
   const image = imageOf(guess);
   if (image !== undefined) return { app: likely, image, newApp: newAppFor(image, guess) };
   const all = likely === undefined ? [] : await around.formation(likely);
-  const named = all.filter(({ type }) => rest.plain.includes(type));
+  const parts = partsIn(rest).filter(({ word }) => !apps.includes(word));
+  const named = all.filter(({ type }) => parts.some((part) => part.type === type));
   // After `kith rm blgo`, a hint must not name the app of this folder.
-  const mayBeOther = rest.app === undefined && rest.plain.length > 0 && words === null;
-  if (mayBeOther && named.length === 0 && wish.task?.takesImage !== true) return {};
-  return { app: likely, formation: named.length > 0 ? named : all };
+  const mayBeOther = rest.app === undefined && rest.plain.length > 0 && (words === null || !needsApp);
+  if (mayBeOther && named.length === 0 && wish.task?.takesImage !== true) return { parts };
+  return { app: likely, formation: named.length > 0 ? named : all, parts };
 }
 
 function mainLines(guess: Guess): readonly string[] {

@@ -1,10 +1,13 @@
 import type { FormationResource } from '../../../../src/api/dynos/formation.ts';
 import { shellQuote } from '../../print/quote.ts';
+import type { Part } from './named-parts.ts';
 
 export type Facts = {
   readonly app?: string | undefined;
   /** Only the process types that the user means. */
   readonly formation?: readonly FormationResource[];
+  /** The words of the line that may name a process type. */
+  readonly parts?: readonly Part[];
   /** The number of copies that the line asks for. */
   readonly count?: string | undefined;
   readonly memoryMiB?: number | undefined;
@@ -19,7 +22,7 @@ const SERVER = /(?:^|\/)(?:postgres|mysql|mariadb|mongo|redis|valkey|rabbitmq|me
 /** Fills the placeholders that `Task.advice` describes. */
 export function fillAdvice(
   advice: string,
-  { app, formation = [], count = '2', memoryMiB = 512, image, newApp }: Facts,
+  { app, formation = [], parts = [], count = '2', memoryMiB = 512, image, newApp }: Facts,
 ): string {
   const types = formation.filter(({ type }) => type !== 'release');
   const usual = SERVER.test(image ?? '') ? 'worker' : 'web';
@@ -28,18 +31,25 @@ export function fillAdvice(
   const scales = (running.length > 0 ? running : types.filter((each) => each.stopped_quantity)).map(
     ({ type, quantity, stopped_quantity: earlier }) => [type, quantity || earlier] as const,
   );
+  // A word that names no known type leaves a placeholder, because any guess could hit the wrong dynos.
+  const named = parts.map((part) => {
+    const entry = types.find(({ type }) => type === part.type);
+    const quantity = entry?.quantity || entry?.stopped_quantity || 1;
+    return { type: entry !== undefined || part.isDyno ? part.type : 'TYPE', quantity, count: part.count };
+  });
+  const whole = scales.length > 0 ? scales : [[main, 1] as const];
+  const meant = named.length > 0 ? named.map(({ type, quantity }) => [type, quantity] as const) : whole;
+  const listed = (pairs: readonly string[]): string => [...new Set(pairs)].join(' ');
   const scale = (isOn: boolean): string =>
-    (scales.length > 0 ? scales : [[main, 1] as const])
-      .map(([type, quantity]) => `${type}=${isOn ? quantity : 0}`)
-      .join(' ');
+    listed(meant.map(([type, quantity]) => `${type}=${isOn ? quantity : 0}`));
   const quoted = (word: string | undefined): string | undefined => word && shellQuote(word);
   const values: Readonly<Record<string, string | undefined>> = {
     APP: quoted(app),
     NEW: quoted(newApp),
     IMAGE: quoted(image),
-    TYPE: main,
+    TYPE: named.find(({ type }) => type !== 'TYPE')?.type ?? main,
     'memory_mib=512': `memory_mib=${memoryMiB}`,
-    'TYPE=2': `${main}=${count}`,
+    'TYPE=2': listed(named.map((each) => `${each.type}=${each.count ?? count}`)) || `${main}=${count}`,
     'TYPES=0': scale(false),
     'TYPES=N': scale(true),
   };

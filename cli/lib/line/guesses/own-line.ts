@@ -1,6 +1,7 @@
 import { shellQuote } from '../../print/quote.ts';
 import type { Command } from '../command.ts';
 import { parseArgs } from '../parse-args.ts';
+import { DYNO } from './named-parts.ts';
 import type { Rest, Wish } from './read-line.ts';
 
 export const SHELL = /^(?:\/bin\/)?(?:ba|z|a)?sh$/;
@@ -9,11 +10,15 @@ const SECRET_FLAG = /^--(?:[a-z]+-)*(?:token|password|pass|secret)$/;
 /** The line in Kith's own form, or null if the words do not fit the command. */
 export function ownLine(wish: Wish, command: Command, rest: Rest): readonly string[] | null {
   const { command: name = '', task, isForeign } = wish;
-  const { app, appWord, plain, flags } = rest;
+  const { app, appWord } = rest;
+  // As in `logs worker.1` and `exec worker.1 bash`.
+  const [dyno = '', ...others] = rest.plain;
+  const namesDyno = DYNO.test(dyno) && /^(?:logs|ps:exec)$/.test(name);
+  const [plain, flags] = namesDyno ? [others, [...rest.flags, '--dyno', dyno]] : [rest.plain, rest.flags];
   const endsFlags = command.endsFlags === true;
   // Docker names a container or an image first. If Kith does not know it, it cannot tell where the command starts.
   const isDockers = isForeign || task?.takesImage === true;
-  if (endsFlags && isDockers && app === undefined && !SHELL.test(plain[0] ?? 'sh')) return null;
+  if (endsFlags && isDockers && app === undefined && !namesDyno && !SHELL.test(plain[0] ?? 'sh')) return null;
   if (appWord?.includes('=') === true) return null;
   const dashes = plain.some((word) => word.startsWith('-')) ? ['--'] : [];
   const words = endsFlags || dashes.length > 0 ? [...flags, ...dashes, ...plain] : [...plain, ...flags];

@@ -141,6 +141,11 @@ export function readRest({ command = '', task, rest, isForeign }: Wish, reading:
             : (isForeign && name !== 'app') || (own.kind !== 'boolean' && /^(?:-|$)/.test(next ?? ''));
         if (!isOther) other = null;
       }
+      // In `down -a shop`, the app limits a command that takes none.
+      if (own === undefined && other === null && /^(?:-a|--app)$/.test(flag) && /^\w/.test(next ?? '')) {
+        flagged = inline ?? queue.shift();
+        continue;
+      }
       const takesValue = other?.takesValue ?? (own !== undefined && own.kind !== 'boolean');
       const isGroup = !takesValue && !flag.startsWith('--') && inline !== undefined;
       if (isGroup) queue.unshift(`-${inline}`);
