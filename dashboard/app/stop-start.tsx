@@ -20,7 +20,7 @@ export function StopOrStart({ app }: AppProps): VNode | null {
       >
         <p>
           Nobody can use {app.name} until you start it again. Its volumes, databases and settings stay, and
-          its scheduled jobs still run.
+          its scheduled jobs pause.
         </p>
         {held?.fallback.state === 'kept' && held.outcome.cause !== 'release_command' && (
           <p>

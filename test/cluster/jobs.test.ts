@@ -50,6 +50,26 @@ test('jobs in app.json run, write to the log, and follow deploys and rollbacks',
   expect(await ash.call(JOBS)).toEqual([]);
 });
 
+test('Stop pauses the jobs until Start, and scaling says that it does not', SLOW, async () => {
+  const { id } = await add(RARELY, 'true');
+  const job = (): Promise<JobResource> => ash.call(`${JOBS}/${id}`);
+  const send = (action: string): Promise<unknown> =>
+    ash.call('/apps/blog/formation', {
+      method: 'PATCH',
+      body: JSON.stringify({ updates: [{ type: 'report', quantity: 0 }], action }),
+    });
+  await send('stop');
+  expect(await job()).toMatchObject({
+    paused: true,
+    problem: expect.stringContaining('the app was stopped'),
+  });
+  expect(await refusal('ps:scale', 'report=1')).toContain('kith schedule:resume -a blog');
+  expect((await ash.tryKith(['doctor', '--json'])).stdout).toContain('jobs_left_paused');
+  await send('start');
+  expect(await job()).not.toHaveProperty('paused');
+  await kith('schedule:remove', id);
+});
+
 test('a run that reaches its time limit fails', SLOW, async () => {
   const { id } = await add(RARELY, 'sleep 1000', '--timeout', '1s');
   await kith('schedule:run', id);

@@ -151,6 +151,12 @@ test('down stops dependents first, and destroys data only when asked', async () 
     apps: ['shop-site', 'shop-migrate', 'shop-db'],
   });
   expect(await states()).toEqual(['stopped', 'completed', 'stopped']);
+  const services = ['shop-site', 'shop-migrate'];
+  for (const app of services)
+    expect(await ash.json(['schedule:add', '@yearly', 'true', '-a', app])).toMatchObject({ paused: true });
+  await ash.kith(['compose:up'], { cwd });
+  for (const app of services)
+    expect(await ash.call(`/kith/apps/${app}/jobs`)).toMatchObject([{ next_run_at: expect.any(String) }]);
   expect(await ash.call('/kith/apps/shop-db/volumes')).toMatchObject([
     { name: 'at-kept', mount: { type: 'web' } },
     { name: 'dir-rows' },

@@ -2,6 +2,8 @@ import { expect, test } from 'vitest';
 import { formationResource, processTypes } from '../../src/api/dynos/formation.ts';
 import { scaleAtStart } from '../../src/api/dynos/stop-start.ts';
 import type { Command } from '../../src/ledger/command.ts';
+import { toJobSpec } from '../../src/dynos/schedule/job-fields.ts';
+import { jobIdOf, jobsOf } from '../../src/ledger/jobs/jobs-of.ts';
 import { appId, clusterWithApp, deploy, sync, type TestPeer } from './builders.ts';
 
 function scale(quantities: Record<string, number>): Command {
@@ -54,4 +56,38 @@ test('peers agree on the scale after stops on both sides of a split', () => {
   sync(a, b);
   expect(atStart(a)).toEqual(atStart(b));
   expect([3, 5]).toContain(atStart(a)['web']);
+});
+
+const pause = (isPaused: boolean): Command => ({ type: 'job.pause', app: appId(1), isPaused });
+const BY_STOP = { type: 'job.pause', app: appId(1), isPaused: true, byStop: true } as const;
+const BY_START = { ...BY_STOP, isPaused: false };
+const JOB: Command = {
+  type: 'job.add',
+  app: appId(1),
+  job: jobIdOf('mail'),
+  spec: toJobSpec({ schedule: '@daily', command: 'mail' }, 'forbid'),
+};
+
+test.each<[string, Command[], boolean]>([
+  ['pause at a stop', [JOB, BY_STOP, STOP], true],
+  ['pause if they are added to a stopped app', [BY_STOP, STOP, JOB], true],
+  ['resume at a start', [JOB, BY_STOP, BY_STOP, BY_START], false],
+  ["keep a user's earlier pause", [JOB, pause(true), BY_STOP, BY_START], true],
+  ["keep a user's later pause", [JOB, BY_STOP, pause(true), BY_START], true],
+  ['resume by hand in a stopped app', [JOB, BY_STOP, STOP, pause(false)], false],
+  ['run in an app that is scaled to zero', [JOB, STOP], false],
+  ['stay paused in an app that is only scaled up', [JOB, BY_STOP, STOP, scale({ web: 1 })], true],
+  ['run if they are added after that', [BY_STOP, STOP, scale({ web: 1 }), JOB], false],
+])('jobs %s', (_, commands, isPaused) => {
+  const [peer] = clusterWithApp(1) as [TestPeer];
+  for (const command of [...RUN, ...commands]) peer.run(command);
+  expect(jobsOf(peer.app()).map((job) => job.pause?.isPaused === true)).toEqual([isPaused]);
+});
+
+test("a user's pause outlasts a stop and a start on the other side of a split", () => {
+  const [a, b] = clusterWithApp(2) as [TestPeer, TestPeer];
+  a.run(pause(true));
+  for (const command of [BY_STOP, BY_START]) b.run(command);
+  sync(a, b);
+  expect([a, b].map((peer) => peer.app().jobPause?.isPaused)).toEqual([true, true]);
 });

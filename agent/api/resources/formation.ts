@@ -28,17 +28,19 @@ import { dynoSizeResource } from '../../../src/api/dynos/dyno-sizes.ts';
 import { DYNO_SIZES } from '../../../src/dyno-sizes.ts';
 import { quantityOf } from '../../../src/ledger/apps/placement-rules.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
+import { runsWithoutItsJobs } from '../../../src/ledger/jobs/jobs-of.ts';
 import { heldRelease } from '../../../src/outcomes/records/fallback.ts';
 import { haveUpgraded } from '../../../src/upgraded.ts';
 import { idleSize } from '../../../src/api/idle-settings.ts';
 
 export const formationRoutes = [
   route(formationEndpoints.list, list),
-  route(formationEndpoints.updateAll, async (request, { updates }) =>
+  route(formationEndpoints.updateAll, async (request, { updates, action }) =>
     ok(
       await change(
         request,
         updates.map((update) => withSize(request, update)),
+        action,
       ),
     ),
   ),
@@ -93,9 +95,13 @@ function list(request: ApiRequest): Reply<readonly FormationResource[]> {
 }
 
 /** Releases the images in `asked`, and then scales. An image may introduce its process type. */
-async function change(request: ApiRequest, asked: readonly Update[]): Promise<readonly FormationResource[]> {
+async function change(
+  request: ApiRequest,
+  asked: readonly Update[],
+  action?: 'stop' | 'start',
+): Promise<readonly FormationResource[]> {
   const app = request.app();
-  if (asked.some(scales)) request.mustBeAllowed('operate', app);
+  if (asked.some(scales) || action !== undefined) request.mustBeAllowed('operate', app);
   const updates = asked.map((update) =>
     typeof update.docker_image === 'string'
       ? update
@@ -113,14 +119,32 @@ async function change(request: ApiRequest, asked: readonly Update[]): Promise<re
       updates.some(scales) ? { ...request.context, request: null } : request.context,
     );
   }
+  // In this order, no job runs while the app is stopped, even if the request is interrupted.
+  if (action === 'stop') await pauseJobs(request, true);
   if (updates.some(scales)) await scale(request, app, updates.filter(scales));
-  return updates.map(({ type, size }) => {
+  if (action === 'start') await pauseJobs(request, false);
+  return updates.map(({ type, size }, at) => {
     const warnings = [
+      ...(at === 0 ? pausedJobsWarning(request.app()) : []),
       ...(size === undefined ? [] : idleSize(request.app(), type as ProcessType)),
       ...heldBackWarning(request, app, type as ProcessType),
     ];
     return { ...show(request, request.app(), type as ProcessType), ...(warnings.length > 0 && { warnings }) };
   });
+}
+
+/** The request's id belongs to its scaling. A repeated pause changes nothing. */
+async function pauseJobs(request: ApiRequest, isPaused: boolean): Promise<void> {
+  const command = { type: 'job.pause', app: request.app().id, isPaused, byStop: true } as const;
+  await request.api.localPeer.command(command, { ...request.context, request: null });
+}
+
+function pausedJobsWarning(app: App): readonly string[] {
+  if (!runsWithoutItsJobs(app)) return [];
+  return [
+    `The jobs of ${app.name} are still paused, because the app was stopped\n` +
+      `To resume them, run \`kith schedule:resume -a ${app.name}\``,
+  ];
 }
 
 /** @param before the app before it was scaled */

@@ -2,6 +2,7 @@ import { PlatformError } from '../../errors.ts';
 import type { ProcessType } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { missingTypeHint } from '../../ledger/apps/decide-formation.ts';
+import { waitsForStart } from '../../ledger/jobs/jobs-of.ts';
 import { appRef, type AppRef } from '../app.ts';
 import { DEFAULT_SIZE } from '../../dyno-sizes.ts';
 import { formationUuid, uuidOf } from '../ids.ts';
@@ -23,9 +24,11 @@ export type FormationResource = PlacementRules & {
   readonly dyno_size?: NamedResource;
   /** Kith extension: the quantity before the whole app was scaled to zero. */
   readonly stopped_quantity?: number;
+  /** Kith extension, present from the app's Stop, which pauses its jobs, until its Start. */
+  readonly stopped_jobs?: true;
   /** Kith extension, present on `web` during a canary. */
   readonly canary?: CanaryResource;
-  /** Only after a change that has opened a way in, set a size that does not apply, or stopped a type while a release is held back. */
+  /** Only after a change that has opened a way in, set a size that does not apply, left jobs paused, or stopped a type while a release is held back. */
   readonly warnings?: readonly string[];
   readonly created_at: string;
   readonly updated_at: string;
@@ -49,6 +52,7 @@ export function formationResource(app: App, type: ProcessType): FormationResourc
     dyno_size: { id: uuidOf('dyno-size', size), name: size },
     ...(entry?.stopped !== undefined &&
       commands(app).has(type) && { stopped_quantity: isSingleton(app, type) ? 1 : entry.stopped }),
+    ...(waitsForStart(app) && { stopped_jobs: true }),
     created_at: isoTime(app.createdAt),
     updated_at: isoTime(entry?.updatedAt ?? app.updatedAt),
   };

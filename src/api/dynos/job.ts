@@ -1,6 +1,7 @@
 import type { JobRun, RunState } from '../../dynos/jobs/run-types.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Job, Overlap } from '../../ledger/jobs/job-types.ts';
+import { waitsForStart } from '../../ledger/jobs/jobs-of.ts';
 import type { View } from '../../ledger/view.ts';
 import { nextTick } from '../../dynos/schedule/schedule.ts';
 import { appRef, type AppRef } from '../app.ts';
@@ -72,9 +73,16 @@ export function jobResource(view: View, app: App, job: Job, { runs, problem, now
     created_at: isoTime(job.createdAt),
     ...(isPaused && { paused: true }),
     next_run_at: isPaused ? null : timeOrNull(nextTick(job, now)),
-    problem: isPaused ? `it is paused until \`kith schedule:resume -a ${app.name}\`` : problem,
+    problem: isPaused ? whyPaused(app) : problem,
     runs: runs.map((run) => jobRunResource(view, run)),
   };
+}
+
+function whyPaused(app: App): string {
+  const resume = `\`kith schedule:resume -a ${app.name}\``;
+  return waitsForStart(app)
+    ? `it was paused when the app was stopped. To resume it, run ${resume}`
+    : `it is paused until ${resume}`;
 }
 
 export function jobRunResource({ members }: View, run: JobRun): JobRunResource {

@@ -4,15 +4,32 @@ import type { FormationResource } from './formation.ts';
 
 type Scale = { readonly type: string; readonly quantity: number };
 
+/** Also pauses the app's jobs. */
 export async function stopApp(api: ApiClient, app: string): Promise<void> {
   const formation = await api.get(`/apps/${app}/formation`);
-  const updates = formation.filter(({ quantity }) => quantity > 0).map(({ type }) => ({ type, quantity: 0 }));
-  if (updates.length > 0) await api.patch(`/apps/${app}/formation`, { updates });
+  await stopOrStart(api, app, 'stop', scaleAtStop(formation), formation);
 }
 
+/** Also resumes the jobs that the stop paused. */
 export async function startApp(api: ApiClient, app: string): Promise<void> {
-  const updates = scaleAtStart(await api.get(`/apps/${app}/formation`));
-  if (updates.length > 0) await api.patch(`/apps/${app}/formation`, { updates });
+  const formation = await api.get(`/apps/${app}/formation`);
+  await stopOrStart(api, app, 'start', scaleAtStart(formation), formation);
+}
+
+/** Sends a Stop or a Start. The request needs an update, so one that scales nothing only names a type. */
+export async function stopOrStart(
+  api: ApiClient,
+  app: string,
+  action: 'stop' | 'start',
+  scale: readonly Scale[],
+  formation: readonly FormationResource[],
+): Promise<readonly FormationResource[]> {
+  const updates = scale.length > 0 ? [...scale] : formation.slice(0, 1).map(({ type }) => ({ type }));
+  return updates.length === 0 ? [] : await api.patch(`/apps/${app}/formation`, { updates, action });
+}
+
+export function scaleAtStop(formation: readonly FormationResource[]): Scale[] {
+  return formation.filter(({ quantity }) => quantity > 0).map(({ type }) => ({ type, quantity: 0 }));
 }
 
 /** Empty if the app runs. Older agents remember no scale, so `web` or the only process type then gets one dyno. */

@@ -36,7 +36,13 @@ export const formationEndpoints = {
     title: 'Scale several process types, or release their images',
     needs: 'operate',
     orNeeds: 'deploy',
-    body: z.object({ updates: updates.min(1).max(100) }),
+    body: z.object({
+      updates: updates.min(1).max(100),
+      action: z
+        .enum(['stop', 'start'])
+        .optional()
+        .describe('Kith extension: "stop" also pauses the jobs, and "start" ends that pause'),
+    }),
     result: json<readonly FormationResource[]>(),
   }),
   info: get('/apps/:app/formation/:type', {

@@ -12,6 +12,7 @@ import type { Ordered } from '../ordered-apps/ordered-types.ts';
 import { toImport } from '../imports/fold-import.ts';
 import type { ImportedRelease, ImportRecord } from '../imports/import-types.ts';
 import { toJobPause, toJobs, type JobState } from '../jobs/fold-job.ts';
+import type { PauseWish } from '../jobs/job-types.ts';
 import type { OpOf } from '../fold-op.ts';
 import { LayeredMap } from '../layered-map.ts';
 import type { OpBody } from '../op.ts';
@@ -108,7 +109,7 @@ export type AppState = {
   readonly drains: ReadonlyMap<LogDrainId, LogDrainState>;
   readonly checks: ReadonlyMap<ProcessType, Register<CheckSetting | null>>;
   readonly jobs: ReadonlyMap<JobId, JobState>;
-  readonly jobPause: Register<boolean>;
+  readonly jobPause: Register<PauseWish>;
   readonly ordered: Register<Ordered>;
   readonly imported: Register<ImportRecord>;
   /** By the op that recorded them. */

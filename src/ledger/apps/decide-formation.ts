@@ -5,6 +5,8 @@ import type { CommandContext, CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import type { UserEmail } from '../values.ts';
+import { pauseDrafts } from '../jobs/decide-job.ts';
+import { jobsOf } from '../jobs/jobs-of.ts';
 import { headsOf } from '../register.ts';
 import { RELEASE_TYPE } from '../releases/release-status.ts';
 import type { SlugRef, SlugSetup, Release } from '../releases/release-types.ts';
@@ -64,7 +66,10 @@ export function scaleFormation(
     .map(([type, scale]) =>
       scaleDraft(state, type, { ...scale, ...(resumed.includes(type) && { resumedAt }) }, user),
     );
-  return [...endOfHold(app, resumed), ...drafts];
+  // No job is left to keep paused, and one that is added to the running app must run.
+  const endsPause = jobsOf(app).length === 0 && wanted.values().some(({ quantity }) => quantity > 0);
+  const resumption = endsPause ? pauseDrafts({ state, app }, { isPaused: false, byStop: true }) : [];
+  return [...endOfHold(app, resumed), ...resumption, ...drafts];
 }
 
 /** A change that stops the whole app records what ran, and forgets what an earlier stop recorded. */

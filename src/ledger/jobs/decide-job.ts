@@ -1,11 +1,13 @@
 import { PlatformError } from '../../errors.ts';
+import type { AppState } from '../apps/app-state.ts';
+import type { App } from '../apps/app-types.ts';
 import { mustApp } from '../apps/decide-app.ts';
 import type { CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
-import { JOBS_MAX } from './job-types.ts';
-import { jobKey, jobsOf, mustFindJob } from './jobs-of.ts';
+import { JOBS_MAX, type PauseWish } from './job-types.ts';
+import { jobKey, jobsOf, mustFindJob, waitsForStart } from './jobs-of.ts';
 import { jobName } from '../../lib/text/job-name.ts';
 
 export function addJob(fold: Fold, command: CommandOf<'job.add'>): readonly OpDraft[] {
@@ -39,8 +41,19 @@ export function removeJob(fold: Fold, command: CommandOf<'job.remove'>): readonl
   ];
 }
 
-export function pauseJobs(fold: Fold, { app: id, isPaused }: CommandOf<'job.pause'>): readonly OpDraft[] {
-  const { state, app } = mustApp(fold, id);
-  if ((app.jobPause?.isPaused ?? false) === isPaused) return [];
-  return [{ parents: headsOf(state.jobPause), body: { kind: 'job.pause', app: id, isPaused } }];
+export function pauseJobs(fold: Fold, command: CommandOf<'job.pause'>): readonly OpDraft[] {
+  return pauseDrafts(mustApp(fold, command.app), command);
+}
+
+export function pauseDrafts(
+  { state, app }: { readonly state: AppState; readonly app: App },
+  { isPaused, byStop }: PauseWish,
+): readonly OpDraft[] {
+  const wasPaused = app.jobPause?.isPaused === true;
+  const isOwn = wasPaused && !waitsForStart(app);
+  // A user who pauses the jobs of a stopped app takes the pause over.
+  const isDue = isPaused ? (byStop ? !wasPaused : !isOwn) : byStop ? waitsForStart(app) : wasPaused;
+  if (!isDue) return [];
+  const body = { kind: 'job.pause', app: app.id, isPaused, ...(byStop && { byStop }) } as const;
+  return [{ parents: headsOf(state.jobPause), body }];
 }

@@ -1,7 +1,7 @@
 import type { AppId, JobId } from '../../ids.ts';
 import type { FoldOp } from '../fold-op.ts';
 import { writtenBy, type Register } from '../register.ts';
-import type { Job, JobBody, JobPause, JobSpec } from './job-types.ts';
+import type { Job, JobBody, JobPause, JobSpec, PauseWish } from './job-types.ts';
 
 /** Removal is permanent. A job that is added again gets a new id. */
 export type JobState = { readonly added: Register<JobSpec>; readonly removed: boolean };
@@ -27,6 +27,9 @@ export function toJobs(app: AppId, states: ReadonlyMap<JobId, JobState>): Readon
   return jobs;
 }
 
-export function toJobPause([latest]: Register<boolean>): JobPause | null {
-  return latest === undefined ? null : { isPaused: latest.value, at: latest.hlc.ms };
+/** A user's own pause outlasts a concurrent Stop or Start. */
+export function toJobPause(writes: Register<PauseWish>): JobPause | null {
+  const own = writes.find(({ value }) => value.isPaused && value.byStop !== true);
+  const latest = writes[0]?.value.byStop === true ? (own ?? writes[0]) : writes[0];
+  return latest === undefined ? null : { ...latest.value, at: latest.hlc.ms };
 }

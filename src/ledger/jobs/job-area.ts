@@ -13,8 +13,8 @@ export const jobArea: Area<JobBody, JobCommand> = {
   folds: {
     'job.add': foldJob,
     'job.remove': foldJob,
-    'job.pause': (app, op, { isPaused }) =>
-      app.set({ jobPause: writtenBy(op, app.state.jobPause, isPaused) }),
+    'job.pause': (app, op, { isPaused, byStop }) =>
+      app.set({ jobPause: writtenBy(op, app.state.jobPause, { isPaused, ...(byStop && { byStop }) }) }),
   },
   commands: {
     'job.add': { home: anywhere, decide: addJob },

@@ -19,6 +19,6 @@ export const jobSpec: z.ZodType<JobSpec> = z.object({
 
 export const jobBodies: BodySchemas<JobBody> = {
   'job.add': z.object({ app, job: jobId, spec: jobSpec }),
-  'job.pause': z.object({ app, isPaused: z.boolean() }),
+  'job.pause': z.object({ app, isPaused: z.boolean(), byStop: z.literal(true).exactOptional() }),
   'job.remove': z.object({ app, job: jobId }),
 };

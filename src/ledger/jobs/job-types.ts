@@ -35,15 +35,19 @@ export type Job = JobSpec & {
   readonly pause?: JobPause;
 };
 
+/** `byStop` marks a pause that the app's Stop made, and that its Start ends. Agents before format 24 see a plain pause. */
+export type PauseWish = { readonly isPaused: boolean; readonly byStop?: true };
+
 /** The latest pause or resumption of an app's jobs. `at` is in wall ms. */
-export type JobPause = { readonly isPaused: boolean; readonly at: number };
+export type JobPause = PauseWish & { readonly at: number };
 
 export type JobBody =
-  | { readonly kind: 'job.pause'; readonly app: AppId; readonly isPaused: boolean }
+  | ({ readonly kind: 'job.pause'; readonly app: AppId } & PauseWish)
   | { readonly kind: 'job.add'; readonly app: AppId; readonly job: JobId; readonly spec: JobSpec }
   | { readonly kind: 'job.remove'; readonly app: AppId; readonly job: JobId };
 
 export type JobCommand =
-  | { readonly type: 'job.pause'; readonly app: AppId; readonly isPaused: boolean }
+  /** With `byStop`, it leaves a user's own pause as it is. */
+  | ({ readonly type: 'job.pause'; readonly app: AppId } & PauseWish)
   | { readonly type: 'job.add'; readonly app: AppId; readonly job: JobId; readonly spec: JobSpec }
   | { readonly type: 'job.remove'; readonly app: AppId; readonly job: JobId };

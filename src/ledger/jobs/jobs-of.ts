@@ -28,6 +28,20 @@ export function jobsIn(view: { readonly apps: ReadonlyMap<AppId, App> }): readon
   return jobsOfApps(view.apps);
 }
 
+/** Whether the app's Stop has paused its jobs. */
+export function waitsForStart({ jobPause }: App): boolean {
+  return jobPause?.isPaused === true && jobPause.byStop === true;
+}
+
+/** Whether the app was stopped and then only scaled up, which leaves its jobs paused. */
+export function runsWithoutItsJobs(app: App): boolean {
+  return (
+    waitsForStart(app) &&
+    jobsOf(app).length > 0 &&
+    app.formation.values().some(({ quantity }) => quantity > 0)
+  );
+}
+
 export function mustFindJob(app: App, id: string): Job {
   const found = jobsOf(app).find((job) => job.id === id);
   if (found !== undefined) return found;

@@ -15,6 +15,7 @@ const OWN_KINDS = new Set([
   'release_suspect',
   'job_failed',
   'job_stuck',
+  'jobs_left_paused',
   'certificate_expired',
   'routing_app_gone',
 ]);

@@ -86,6 +86,7 @@ export const PROBLEM_PAGES: Readonly<Record<ProblemId, string>> = {
   internal_port_closed: 'docs/network/ports.md#the-address',
   issuer_removed: 'docs/hosts/people.md#when-a-host-or-user-leaves',
   job_failed: 'docs/dynos/jobs.md#history',
+  jobs_left_paused: 'docs/dynos/jobs.md#pause-jobs',
   job_stuck: 'docs/dynos/jobs.md#a-run-that-hangs',
   link_cut: 'docs/hosts/networks.md#when-hosts-cannot-find-each-other',
   link_key_old: 'docs/sites/links.md#a-removed-host',

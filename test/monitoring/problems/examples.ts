@@ -217,6 +217,7 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
     longestMs: 9_000,
   },
   dyno_frozen: { app, dyno: 'web.1', process: 'id-1/web', host, program: 'node', pid: 4_711 },
+  jobs_left_paused: { app },
   app_name_taken_twice: { app, wantedName: 'site' },
   addon_name_taken_twice: { app, id, name, wantedName: 'site' },
   releases_unmerged: { app, count: 3 },

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { VolumeShareResource } from '../../../../src/api/data/volume-share.ts';
-import { startApp } from '../../../../src/api/dynos/stop-start.ts';
+import { startApp, stopOrStart } from '../../../../src/api/dynos/stop-start.ts';
 import type { Client } from '../../api/client.ts';
 import { readShares, sharesPath } from '../../data/volumes.ts';
 import { CliError } from '../../line/cli-error.ts';
@@ -23,7 +23,8 @@ export async function stopProject(context: Context, name: string): Promise<void>
 export async function startProject(context: Context, name: string): Promise<void> {
   const { api, screen } = context;
   const started: string[] = [];
-  const services = (await mustFindProjectApps(api, name)).filter(({ config }) => !(COMPLETED_VAR in config));
+  const all = await mustFindProjectApps(api, name);
+  const services = all.filter(({ config }) => !(COMPLETED_VAR in config));
   for (const level of Map.groupBy(services, ({ marker }) => marker.depth).values()) {
     await waitBriefly(context, started);
     for (const { app } of level) {
@@ -40,6 +41,12 @@ export async function startProject(context: Context, name: string): Promise<void
       }
       started.push(app);
     }
+  }
+  // Services without dynos may have jobs too.
+  for (const { app } of all) {
+    const formation = await api.get(`/apps/${app}/formation`);
+    if (formation.some(({ stopped_jobs }) => stopped_jobs))
+      await stopOrStart(api, app, 'start', [], formation);
   }
   await waitUntilSteady(
     context,
@@ -58,7 +65,7 @@ export async function destroyProject(context: Context, name: string): Promise<vo
 export async function stopApps(context: Context, apps: readonly string[], mayReturn = true): Promise<void> {
   const { screen } = context;
   for (const app of apps) {
-    const stopped = await screen.progress(`Stopping ${screen.app(app)}`, () => stopApp(context, app));
+    const stopped = await screen.progress(`Stopping ${screen.app(app)}`, () => stopApp(context, app, true));
     if (mayReturn) for (const entry of stopped) printWarnings(screen, entry);
   }
 }

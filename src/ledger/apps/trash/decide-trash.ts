@@ -22,6 +22,7 @@ import type { CommandContext, CommandOf } from '../../command.ts';
 import { draftRef } from '../../draft-ref.ts';
 import type { Fold } from '../../fold-state.ts';
 import type { OpDraft } from '../../op.ts';
+import { pauseDrafts } from '../../jobs/decide-job.ts';
 import { headsOf } from '../../register.ts';
 import { failPendingReleases } from '../../releases/decide-release-phase.ts';
 import type { View } from '../../view.ts';
@@ -153,6 +154,7 @@ function* interruptedReleases(restore: Restore): Generator<RestoreStep> {
 /** A project's services were stopped in order just before their destruction. A task that has completed stays so. */
 function* earlierScale({ state, app, by }: Restore): Generator<RestoreStep> {
   if (app.fate?.tag !== 'destroyed' || app.fate.project === null) return;
+  yield* pauseDrafts({ state, app }, { isPaused: false, byStop: true });
   if (app.config.get(COMPLETED_VAR)?.value != null) return;
   if (app.formation.values().some(({ quantity }) => quantity > 0)) return;
   for (const { type, size, stopped } of app.formation.values())

@@ -12,7 +12,7 @@ import { latestResult } from '../../../dynos/jobs/history.ts';
 import { stuckRun } from '../../../dynos/jobs/stuck-run.ts';
 import type { App } from '../../../ledger/apps/app-types.ts';
 import { isSingleton, quantityOf } from '../../../ledger/apps/placement-rules.ts';
-import { jobsOf } from '../../../ledger/jobs/jobs-of.ts';
+import { jobsOf, runsWithoutItsJobs } from '../../../ledger/jobs/jobs-of.ts';
 import type { View } from '../../../ledger/view.ts';
 import { mountedBy } from '../../../ledger/volumes/shares.ts';
 import type { Volume } from '../../../ledger/volumes/volume-types.ts';
@@ -54,6 +54,7 @@ export function* appOutages(
     const isMissed = isVisited && !statuses.some(({ peer }) => stillRuns(looks, peer, id));
     yield problem('app_down', { app: name, type, process: `${id}/${type}`, isExpected, isMissed });
   }
+  if (runsWithoutItsJobs(app)) yield problem('jobs_left_paused', { app: name });
   for (const job of jobsOf(app)) {
     const stuck = stuckRun(job, runsOf(job.id));
     if (stuck !== null)

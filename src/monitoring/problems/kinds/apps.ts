@@ -274,6 +274,17 @@ export const APP_KINDS = {
     alarm: { event: 'job.failed', topic: 'job', holdMs: REPAIR_MS, incidentMs: 0 },
     describe: stuckText,
   },
+  jobs_left_paused: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: CLUSTER_ALARM,
+    describe: ({ app }: Given<'app'>) => ({
+      about: [app],
+      what: `"${app}" runs, but its jobs are still paused`,
+      why: 'stopping the app paused them, and scaling it up does not resume them',
+      hint: `Run \`kith schedule:resume -a ${app}\`. To keep them paused, run \`kith schedule:pause -a ${app}\``,
+    }),
+  },
   app_name_taken_twice: {
     subject: 'app',
     severity: 'warning',

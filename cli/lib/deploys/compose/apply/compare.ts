@@ -4,7 +4,7 @@ import type { Context } from '../../../line/context.ts';
 import type { Plan, ServicePlan } from '../plan/plan-types.ts';
 import { changeIf, type Change, type Comparison, type UpOptions } from './change.ts';
 import { deployChanges } from './deploy-changes.ts';
-import { formationChanges, runOnce, setCompleted, unpinChanges } from './dyno-changes.ts';
+import { formationChanges, jobChanges, runOnce, setCompleted, unpinChanges } from './dyno-changes.ts';
 import { fillChanges } from './fill-changes.ts';
 import { withImageVolumes } from './image-volumes.ts';
 import { withHostFolders } from './folder-changes.ts';
@@ -171,6 +171,8 @@ async function compareService(
     early: [
       ...early,
       ...changeIf(isOutdated && hasCompleted, 'forget its last run', () => setCompleted(comparison, null)),
+      // A late change would run the tasks again that depend on this one.
+      ...jobChanges(comparison),
     ],
     late: [...late, ...changeIf(isDue, 'run it once', () => runOnce(comparison))],
   };

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { describeMemory } from '../../../dynos/limits.ts';
 import type { FormationResource } from '../../../../../src/api/dynos/formation.ts';
+import { stopOrStart } from '../../../../../src/api/dynos/stop-start.ts';
 import { DEFAULT_SIZE } from '../../../../../src/dyno-sizes.ts';
 import { ONE_OFF_START_MS } from '../../../../../src/dynos/life/timeouts.ts';
 import { CliError } from '../../../line/cli-error.ts';
@@ -47,6 +48,7 @@ export function formationChanges(comparison: Comparison, isStopped: boolean): re
   } = comparison;
   const { type } = service;
   const { live, running, quantity, size } = scaleOf(comparison);
+  const isScaled = isStopped || quantity !== running || size !== live?.size;
   const peer = hostOf(comparison);
   const devices = [...new Set(service.devices)].sort();
   const isPinned = live?.pin?.peer.name === peer && isDeepStrictEqual(live.pin.devices, devices);
@@ -58,11 +60,27 @@ export function formationChanges(comparison: Comparison, isStopped: boolean): re
         printWarnings(screen, await api.put(`/kith${path}/formation/${type}/pin`, { peer, devices })),
     ),
     ...changeIf(
-      isStopped || quantity !== running || size !== live?.size,
+      isScaled,
       `scale to ${type}=${quantity}:${size} (${describeMemory(service.settings, size)})`,
-      () => api.patch(`${path}/formation/${type}`, { quantity, size }),
+      () =>
+        resumesJobs(comparison)
+          ? api.patch(`${path}/formation`, { updates: [{ type, quantity, size }], action: 'start' })
+          : api.patch(`${path}/formation/${type}`, { quantity, size }),
     ),
+    ...(isScaled ? [] : jobChanges(comparison)),
   ];
+}
+
+/** The Start of a service that needs no scaling. */
+export function jobChanges(comparison: Comparison): readonly Change[] {
+  const { context, service, formation } = comparison;
+  return changeIf(resumesJobs(comparison), 'resume its jobs', () =>
+    stopOrStart(context.api, service.app, 'start', [], formation),
+  );
+}
+
+function resumesJobs({ formation, options }: Comparison): boolean {
+  return options.staysStopped !== true && formation.some(({ stopped_jobs }) => stopped_jobs);
 }
 
 type Task = Pick<Comparison, 'context' | 'path'> & {

@@ -1,6 +1,7 @@
 import { describeCrash } from '../../../../../src/outcomes/judge/hopeless-dynos.ts';
 import { hasEnded } from '../../../../../src/api/deploys/steadiness.ts';
 import type { FormationResource } from '../../../../../src/api/dynos/formation.ts';
+import { scaleAtStop, stopOrStart } from '../../../../../src/api/dynos/stop-start.ts';
 import { poll } from '../../../api/poll.ts';
 import { CliError } from '../../../line/cli-error.ts';
 import type { Context } from '../../../line/context.ts';
@@ -127,11 +128,18 @@ function hintFor(app: string): string {
   return `See \`kith ps -a ${app}\` and \`kith logs -a ${app}\`, then repeat the command`;
 }
 
-export async function stopApp({ api, world }: Context, app: string): Promise<readonly FormationResource[]> {
+/** @param pausesJobs the user asked for the stop, which is not just a step of a change */
+export async function stopApp(
+  { api, world }: Context,
+  app: string,
+  pausesJobs = false,
+): Promise<readonly FormationResource[]> {
   const formation = await api.get(`/apps/${app}/formation`);
-  const updates = formation.filter(({ quantity }) => quantity > 0).map(({ type }) => ({ type, quantity: 0 }));
-  if (updates.length === 0) return [];
-  const stopped = await api.patch(`/apps/${app}/formation`, { updates });
+  const updates = scaleAtStop(formation);
+  if (updates.length === 0 && !pausesJobs) return [];
+  const stopped = pausesJobs
+    ? await stopOrStart(api, app, 'stop', updates, formation)
+    : await api.patch(`/apps/${app}/formation`, { updates });
   const look = async (): Promise<true | null> => {
     const dynos = await api.get(`/apps/${app}/dynos`);
     return dynos.some((dyno) => updates.some(({ type }) => type === dyno.type)) ? null : true;
