@@ -32,7 +32,8 @@ function stepsOfScripts(dir, isChosen) {
 function packageOf(tool) {
   if (tool === 'deno') return `deno@${denoRange()}`;
   // Yarn 2 and newer work only with their own lockfile.
-  if (tool === 'yarn') return /^[~^]?1\.[\dx.]+$/.test(manifest.engines?.yarn) ? `yarn@${manifest.engines.yarn}` : tool;
+  if (tool === 'yarn')
+    return /^[~^]?1\.[\dx.]+$/.test(manifest.engines?.yarn) ? `yarn@${manifest.engines.yarn}` : tool;
   const [name, pinned] = String(manifest.packageManager).split(/[@+]/);
   const ranges = [name === tool && pinned, textOf(`.${tool}-version`).trim(), manifest.engines?.[tool]];
   // pnpm 11 would replace the packages of another manager before it runs a script.
