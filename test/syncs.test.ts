@@ -43,6 +43,7 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/lib/files/disk-copies.ts': 'await moveDurably',
     'agent/data/volumes/unkept/data-keeper.ts': 'await moveDurably',
     'agent/data/volumes/volume-sizes.ts': 'await replaceFile',
+    'cli/lib/data/databases/psql-files.ts': 'replaceFile',
     'cli/lib/heroku/preload-env.ts': 'replaceFileSync',
     'agent/data/backups/host-folders/add-files.ts':
       'folder.sync; folder.sync; folder.sync; folder.sync; await file.sync; folder.sync; folder.sync',

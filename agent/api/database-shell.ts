@@ -3,7 +3,6 @@
  * client, the dyno runs on the slug of the database's server. That holds only Kith's public scripts, and its stack has
  * the matching client. The server's config vars and volume stay out of reach.
  */
-import { FRAME, FrameDecoder, parseExit } from '../../src/api/dynos/attach-frames.ts';
 import type { BodyOf } from '../../src/api/endpoint.ts';
 import type { dynoEndpoints } from '../../src/api/endpoints/dynos.ts';
 import { primaryDyno, serverAt } from '../../src/lib/databases/servers.ts';
@@ -18,14 +17,8 @@ import type { ApiRequest } from './api.ts';
 
 type Shell = NonNullable<BodyOf<typeof dynoEndpoints.create>['database_shell']>;
 
-const PROBE_MS = 20_000;
-
 /** Chooses the code and the host for a command that needs the client of an add-on's server. */
-export async function placeShell(
-  request: ApiRequest,
-  wanted: OneOffRequest,
-  shell: Shell,
-): Promise<OneOffRequest> {
+export function placeShell(request: ApiRequest, wanted: OneOffRequest, shell: Shell): OneOffRequest {
   const { localPeer } = request.api;
   const server = serverOf(localPeer, request.app(), shell.addon);
   if (server === null || bundledScripts(server) === null) return wanted;
@@ -34,8 +27,6 @@ export async function placeShell(
   const hosts = localPeer.peers().toSorted((a, b) => Number(b.peer === primary) - Number(a.peer === primary));
   const slug = currentSlug(request.app());
   if (slug !== null && slug.format !== 'image') return { ...wanted, peers: hosts.map(({ peer }) => peer) };
-  if (slug !== null && shell.may_read_files === true && (await hasProgram(request, wanted)))
-    return { ...wanted, skipsEntrypoint: true };
   const able = hosts.filter((host) => haveUpgraded([host], FORMAT_WITH_DATABASE_SHELLS));
   return { ...wanted, server: server.id, peers: able.map(({ peer }) => peer) };
 }
@@ -50,28 +41,4 @@ function serverOf(localPeer: LocalPeer, app: App, id: string): App | null {
   const sealed = addon.config.get(key) ?? null;
   const server = sealed && serverAt(view, URL.parse(localPeer.open(addon.id, key, sealed)));
   return server === null ? null : (view.apps.get(server) ?? null);
-}
-
-/** Asks the app's image for the command's first word. An image without a shell fails to start. */
-async function hasProgram({ api, context }: ApiRequest, { app, command }: OneOffRequest): Promise<boolean> {
-  const [program = ''] = command.split(' ');
-  const probe: OneOffRequest = {
-    app,
-    command: `${program} --version`,
-    env: {},
-    size: null,
-    attach: { tty: null },
-    skipsEntrypoint: true,
-    ttlMs: PROBE_MS,
-  };
-  const decoder = new FrameDecoder();
-  try {
-    const { attach } = await api.localPeer.runOneOff(probe, context);
-    for await (const chunk of attach ?? [])
-      for (const { type, payload } of decoder.push(chunk as Buffer))
-        if (type === FRAME.exit) return parseExit(payload).status === 0;
-    return false;
-  } catch {
-    return false;
-  }
 }

@@ -1,7 +1,7 @@
 import { createReadStream, createWriteStream } from 'node:fs';
 import { mkdtempDisposable, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join, posix, resolve } from 'node:path';
+import { isAbsolute, join, posix, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { postgresEnvironment } from '../../src/data/databases/postgres-environment.ts';
 import { addressOf, findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
@@ -9,12 +9,24 @@ import { defineCommand } from '../lib/line/command.ts';
 import { needsDyno, runDatabaseClient, type DatabaseClient } from '../lib/data/databases/database-client.ts';
 import { mustHaveFormat } from '../lib/data/databases/dump-format.ts';
 import {
+  fileCopiedBy,
   fileReadBy,
   fileWrittenBy,
+  findFilesOf,
   findSqlFiles,
   packSqlFiles,
   type SqlFiles,
 } from '../lib/data/databases/sql-files.ts';
+import {
+  cannotRead,
+  cannotWrite,
+  copyToFile,
+  NO_WRITES,
+  SURVIVE_WRITES,
+  untilFileNamed,
+  WROTE_STATUS,
+} from '../lib/data/databases/psql-files.ts';
+import { terminalOf } from '../lib/line/terminal.ts';
 import { mustBeUtf8 } from '../lib/data/databases/must-be-utf8.ts';
 import type { Context } from '../lib/line/context.ts';
 import { fileError } from '../lib/line/file-error.ts';
@@ -23,6 +35,8 @@ import { portablePath } from '../lib/portable-path.ts';
 
 /** In Docker, /tmp counts as memory, so the files go into the dyno's own folder. */
 const UNPACK = ['mkdir -p ".sql$KITH_SQL_DIR"', 'tar -xmf - -C .sql', 'cd ".sql$KITH_SQL_DIR"'];
+/** A relative path must not find one of the app's files in place of the user's. */
+const LEAVE_APP = ['mkdir -p .sql', 'cd .sql'];
 
 /** A command that only prepares the session. */
 const SETTING = /^\s*(?:\\p?set|\\timing|set)\b[^;]*(?:;\s*)?$/i;
@@ -42,6 +56,7 @@ export default defineCommand({
     'kith pg:psql -a blog',
     "kith pg:psql -a blog -c 'SELECT count(*) FROM posts'",
     'kith pg:psql -a blog -f schema.sql',
+    `kith pg:psql -a blog -c "\\copy posts to 'posts.csv' csv"`,
     'kith pg:psql -a blog -f copy.sql -f delete.sql',
   ],
   async run(context) {
@@ -56,17 +71,21 @@ export default defineCommand({
       // By itself, psql would go on to a DELETE after the COPY before it has failed, and exit with 0.
       args: commands.length > 1 || files.length > 1 ? ['-v', 'ON_ERROR_STOP=1'] : [],
       env: postgresEnvironment(url),
-      mayReadFiles:
-        files.length === 0 && (commands.length === 0 || commands.some((each) => /^\\[ic!]/i.test(each))),
     };
-    if (needsDyno(context, url)) {
-      for (const command of commands) warnOfFiles(context, command);
-      if (files.length > 0) return uploadAndRun(context, url, client, steps);
-    }
-    const words = steps.flatMap(({ flag, text }) => [flag, text]);
-    return runDatabaseClient(context, url, { ...client, args: [...client.args, ...words] });
+    if (!needsDyno(context, url)) return runDatabaseClient(context, url, withSteps(client, steps));
+    const copied = steps.length === 1 ? fileCopiedBy(commands[0] ?? '') : null;
+    if (copied?.isWritten === true) return copyToFile(context, url, client, copied);
+    for (const command of commands) mustNotLoseFile(command);
+    const uploads = files.length > 0 || commands.some((command) => fileReadBy(command) !== null);
+    const status = await (uploads ? uploadAndRun : runWithoutFiles)(context, url, client, steps);
+    if (status === WROTE_STATUS) throw cannotWrite(null);
+    return status;
   },
 });
+
+function withSteps(client: DatabaseClient, steps: readonly Step[]): DatabaseClient {
+  return { ...client, args: [...client.args, ...steps.flatMap(({ flag, text }) => [flag, text])] };
+}
 
 /** In the order of the line. Scripts rely on `-f FILE -c '\set …'` to apply the setting to the file. */
 function stepsOf(given: readonly Pair[]): readonly Step[] {
@@ -79,21 +98,37 @@ function stepsOf(given: readonly Pair[]): readonly Step[] {
   return isSetLate ? steps.toReversed() : steps;
 }
 
-/** Heroku runs `psql` locally, so its users expect a command's files to be local. */
-function warnOfFiles(context: Context, command: string): void {
-  const read = fileReadBy(command);
-  if (read === null) return warnOfLostFile(context, command);
-  context.screen.warn(
-    `psql looks for "${read}" in the dyno. To read a local file, give it a relative path, and pipe the command into \`kith pg:psql -f - -a APP\``,
-  );
+/** Fails before anything runs, if the line shows that it needs a file that `psql` cannot reach. */
+function mustNotLoseFile(command: string): void {
+  const [read, written] = [fileReadBy(command), fileWrittenBy(command)];
+  if (written !== null) throw cannotWrite(written);
+  if (read !== null && (isAbsolute(read) || read.startsWith('~'))) throw cannotRead(read);
 }
 
-function warnOfLostFile({ screen }: Context, command: string): void {
-  const written = fileWrittenBy(command);
-  if (written === null) return;
-  screen.warn(
-    `psql writes "${written}" in the dyno, so the file will be lost. To save rows locally, use \`\\copy … to stdout\` and redirect the output`,
-  );
+async function runWithoutFiles(
+  context: Context,
+  url: URL,
+  client: DatabaseClient,
+  steps: readonly Step[],
+): Promise<number> {
+  const { world, screen } = context;
+  const before = [...LEAVE_APP, ...NO_WRITES];
+  if (steps.length > 0) return runDatabaseClient(context, url, { ...withSteps(client, steps), before });
+  if (terminalOf(world, true).hasTty) {
+    screen.note(
+      'This shell cannot read or write files. For \\copy and \\i, use `kith pg:psql -c COMMAND -a APP`',
+    );
+    return runDatabaseClient(context, url, { ...client, before: [...before, SURVIVE_WRITES] });
+  }
+  const errors: Error[] = [];
+  const stdin = world.stdin.pipe(untilFileNamed((error) => errors.push(error)));
+  try {
+    const status = await runDatabaseClient(context, url, { ...client, before, stdin });
+    if (errors[0] !== undefined) throw errors[0];
+    return status;
+  } finally {
+    world.stdin.unpipe(stdin).pause();
+  }
 }
 
 /**
@@ -114,12 +149,13 @@ async function uploadAndRun(
   for (const { flag, text } of steps) {
     if (flag === '-c') {
       args.push(flag, text);
+      files.push(await findFilesOf(text, world.cwd, mustNotLoseFile));
       continue;
     }
     if (text === '-' && world.stdin.readableEnded) continue;
     const path = await regularFile(context, text, pipes);
     await mustHaveFormat(path, text, 'sql');
-    files.push(await findSqlFiles(path, world.cwd, (line) => warnOfLostFile(context, line)));
+    files.push(await findSqlFiles(path, world.cwd, mustNotLoseFile));
     args.push(flag, posix.relative(dir, portablePath(path)));
   }
   await mustBeUtf8(files.flatMap((each) => [...each.values()].map(({ path }) => path)));
@@ -128,7 +164,7 @@ async function uploadAndRun(
     ...client,
     args,
     env: { ...client.env, KITH_SQL_DIR: dir },
-    before: UNPACK,
+    before: [...UNPACK, ...NO_WRITES],
     stdin: packSqlFiles(new Map(files.flatMap((each) => [...each])), (error) => errors.push(error)),
   });
   if (errors[0] !== undefined) throw errors[0];

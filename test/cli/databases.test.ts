@@ -1,13 +1,14 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { PassThrough } from 'node:stream';
+import { PassThrough, Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { loadFields } from '../../cli/lib/data/databases/load-flags.ts';
 import { runCli } from '../../cli/lib/line/run-cli.ts';
 import { findSqlFiles, packSqlFiles } from '../../cli/lib/data/databases/sql-files.ts';
+import { NO_WRITES, untilFileNamed } from '../../cli/lib/data/databases/psql-files.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { fakeWorld, runKith } from './run-kith.ts';
 import { StubApi } from './stub-api.ts';
@@ -96,7 +97,7 @@ test('runs the client for an internal server in a one-off dyno, keeping the pass
   api.on(CONFIG, [{ name: 'DATABASE_URL', value: `postgres://${at}/kith` }]);
   await runKith(['pg:psql', '-c', "SELECT 'it''s'"], { env });
   expect(api.requests.at(-1)?.body).toMatchObject({
-    command: `psql -c 'SELECT '\\''it'\\'''\\''s'\\'''`,
+    command: `mkdir -p .sql && cd .sql && ${NO_WRITES.join(' && ')} && psql -c 'SELECT '\\''it'\\'''\\''s'\\'''`,
     env: { PGHOST: 'kith.internal', PGPORT: '61234', PGPASSWORD: PASSWORD },
   });
   api.on(CONFIG, [{ name: 'REDIS_URL', value: `redis://${at}/3` }]);
@@ -158,15 +159,29 @@ test.each<[string, string, string | Buffer, number]>([
 });
 
 test.each([
-  ['-c', "\\copy (SELECT * FROM cats) TO 'a b.csv' csv", 'psql writes "a b.csv"'],
-  ['-f', '\\o out.txt\n', 'psql writes "out.txt"'],
-  ['-c', '\\copy cats from cats.csv', 'psql looks for "cats.csv"'],
-  ['-c', '\\copy (SELECT * FROM cats) to stdout', undefined],
+  ['-f', "\\copy (SELECT * FROM cats) TO 'a b.csv' csv", 'cannot write "a b.csv"'],
+  ['-f', '\\o out.txt\n', 'cannot write "out.txt"'],
+  ['-c', '\\copy cats from /tmp/cats.csv', 'cannot read "/tmp/cats.csv"'],
+  ['-c', "\\copy (SELECT 'a' SIMILAR TO 'b' FROM cats) to stdout", undefined],
   ['-c', '\\copy cats from stdin', undefined],
   ['-f', '\\o /dev/null\n\\copy cats from cats.csv\n', undefined],
-])('pg:psql %s warns only of a file that is not local: %s', async (flag, sql, warning) => {
+])('pg:psql %s refuses only a file that it cannot reach: %s', async (flag, sql, error) => {
   const { said } = await runInDyno(['pg:psql', flag, flag === '-f' ? 'FILE' : sql], sql);
-  expect(/psql [a-z ]+ "[^"]+"/.exec(said)?.[0]).toBe(warning);
+  expect(/cannot [a-z]+ "[^"]+"/.exec(said)?.[0]).toBe(error);
+});
+
+test('a piped script ends before the line that names a file, wherever its chunks end', async () => {
+  const start = "\\set a 1\nSELECT 'é \\i x';\r\n\\N\t1\n";
+  const script = Buffer.from(`${start}  \\i more.sql\nDELETE FROM cats;\n`);
+  for (let size = 1; size <= script.length; size += 1) {
+    const chunks = Array.from({ length: Math.ceil(script.length / size) }, (_, at) =>
+      script.subarray(at * size, (at + 1) * size),
+    );
+    const errors: Error[] = [];
+    const sent = await buffer(Readable.from(chunks).pipe(untilFileNamed((error) => errors.push(error))));
+    expect(sent.toString()).toBe(size > script.lastIndexOf('sql\n') + 3 ? '' : start);
+    expect(errors.map(({ message }) => message)).toEqual([expect.stringContaining('"more.sql"')]);
+  }
 });
 
 test('uploads a script last, and never a part of it that could run', async () => {

@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { Peer } from './peer.ts';
@@ -31,6 +31,19 @@ export async function expectSqlFilesToRun(peer: Peer, app: string, cwd: string):
   expect((await psql(...steps, '-c', "SELECT 'rows=' || count(*) FROM t")).stdout).toContain('rows=2');
   const stopped = await psql('-c', 'TABLE dogs', '-c', "SELECT 'went on'");
   expect([stopped.status, stopped.stdout]).toEqual([1, expect.not.stringContaining('went on')]);
+
+  const exported = `\\copy (SELECT generate_series(1, ${ROWS})) to 'my db/out.csv' csv`;
+  expect((await psql('-c', exported)).status).toBe(0);
+  expect((await psql('-c', "\\copy dogs to 'my db/out.csv'")).status).toBe(1);
+  expect(readFileSync(join(cwd, 'my db/out.csv'), 'utf8')).toBe(
+    Array.from({ length: ROWS }, (_, at) => `${at + 1}\n`).join(''),
+  );
+  const imported = await psql('-c', 'CREATE TEMP TABLE t (n int)', '-c', "\\copy t from 'my db/out.csv'");
+  expect(imported.stdout).toContain(`COPY ${ROWS}`);
+  for (const input of ['SELECT 1 \\g out.txt', "\\copy (SELECT 1) to 'out.txt'"]) {
+    const lost = await peer.tryKith(['pg:psql', '-a', app], { cwd, input: `${input}\nSELECT 'went on';\n` });
+    expect(lost).toMatchObject({ status: 1, stdout: '', stderr: expect.stringContaining('cannot write') });
+  }
 
   const { stdout: seen } = await psql('-c', '\\! env; ls data/postgresql');
   expect(seen).toContain('PGUSER');

@@ -1,5 +1,5 @@
 // @module-tag docker
-import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
@@ -52,33 +52,18 @@ test(
   },
 );
 
-test(
-  'shells work for an image without the clients, and use the client of one that has it',
-  { timeout: TEST_MS },
-  async () => {
-    const [app, dir] = ['boxed', join(cluster.dir, 'boxed')];
-    await ash.kith(['apps:create', app, '--no-remote', '--stack', 'container']);
-    await ash.kith(['addons:create', 'kith-postgresql', '--wait', '-a', app]);
-    mkdirSync(dir);
-    writeFileSync(join(dir, 'own.sql'), 'SELECT 6 * 7');
-    writeFileSync(join(dir, 'Procfile'), 'worker: sleep 600');
-    const pushWith = (lines: string): Promise<void> => {
-      writeFileSync(
-        join(dir, 'Dockerfile'),
-        `FROM scratch\n${lines}\nCOPY own.sql /\nENTRYPOINT ["/missing"]\n`,
-      );
-      return deploy(ash, app, dir);
-    };
-    await pushWith('');
-    expect(await ash.kith(['pg:psql', '-a', app, '-c', '\\conninfo'])).toContain('You are connected');
-    expect(await ash.kith(['pg:psql', '-a', app, '-f', join(dir, 'own.sql')])).toContain('42');
-    // An image with the real client takes minutes to store.
-    copyFileSync('/bin/busybox', join(dir, 'sh'));
-    writeFileSync(join(dir, 'psql'), '#!/bin/sh\necho own client', { mode: 0o755 });
-    await pushWith('COPY sh psql /bin/');
-    expect(await ash.kith(['pg:psql', '-a', app, '-c', '\\i /own.sql'])).toContain('own client');
-  },
-);
+test('shells work for an image without the clients', { timeout: TEST_MS }, async () => {
+  const [app, dir] = ['boxed', join(cluster.dir, 'boxed')];
+  await ash.kith(['apps:create', app, '--no-remote', '--stack', 'container']);
+  await ash.kith(['addons:create', 'kith-postgresql', '--wait', '-a', app]);
+  mkdirSync(dir);
+  writeFileSync(join(dir, 'own.sql'), 'SELECT 6 * 7');
+  writeFileSync(join(dir, 'Procfile'), 'worker: sleep 600');
+  writeFileSync(join(dir, 'Dockerfile'), 'FROM scratch\nCOPY own.sql /\nENTRYPOINT ["/missing"]\n');
+  await deploy(ash, app, dir);
+  expect(await ash.kith(['pg:psql', '-a', app, '-c', '\\conninfo'])).toContain('You are connected');
+  expect(await ash.kith(['pg:psql', '-a', app, '-f', join(dir, 'own.sql')])).toContain('42');
+});
 
 test('committed data survives a host power failure', { timeout: TEST_MS }, async () => {
   await birch.killWithContainers();

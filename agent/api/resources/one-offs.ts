@@ -33,8 +33,7 @@ async function run(request: ApiRequest, params: Params): Promise<Reply<DynoResou
     request.mustHaveUpgraded(FORMAT_WITH_SKIPPED_ENTRYPOINTS, 'skip_entrypoint');
   const asked = { ...oneOffRequest(app, params), dyno: request.freshId('dyno') as DynoId };
   const shell = params.database_shell ?? null;
-  const wanted = shell === null ? asked : await placeShell(request, asked, shell);
-  if (shell !== null) mustStillWant(request, grant);
+  const wanted = shell === null ? asked : placeShell(request, asked, shell);
   await waitForVolumeHost(request, grant, wanted.type ?? 'run');
   const oneOff = await api.localPeer.runOneOff(wanted, context);
   return created(present(request, grant, app, wanted, oneOff));

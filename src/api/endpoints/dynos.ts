@@ -20,7 +20,7 @@ export const dynoCreate = z.object({
   type: processType.nullish(),
   skip_entrypoint: z.boolean().nullish(),
   /** The command needs the client of this add-on's server, which the app may lack. */
-  database_shell: z.object({ addon: z.string().max(100), may_read_files: z.boolean().nullish() }).nullish(),
+  database_shell: z.object({ addon: z.string().max(100) }).nullish(),
   time_to_live: z.int().min(1).max(TTL_SECONDS_MAX).nullish(),
   force_no_tty: z.boolean().nullish(),
   separate_stderr: z.boolean().nullish(),

@@ -14,6 +14,7 @@ const SIGNAL_NUMBERS: Readonly<Record<string, number>> = {
   SIGPIPE: 13,
   SIGALRM: 14,
   SIGTERM: 15,
+  SIGXFSZ: 25,
 };
 
 /** The exit status as a shell reports it: the status itself, or 128 plus the signal number. */

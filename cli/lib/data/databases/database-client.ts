@@ -1,4 +1,4 @@
-import type { Readable } from 'node:stream';
+import type { Readable, Writable } from 'node:stream';
 import { ONE_OFF_START_MS } from '../../../../src/dynos/life/timeouts.ts';
 import { INTERNAL_HOST, INTERNAL_HOST_VARIABLE } from '../../../../src/lib/names/internal-host.ts';
 import type { Context } from '../../line/context.ts';
@@ -13,12 +13,11 @@ export type DatabaseClient = {
   readonly program: string;
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
-  /** Whether it may name files of the app's image, as with `\i`. */
-  readonly mayReadFiles: boolean;
   /** Shell commands that must succeed first in a dyno. */
   readonly before?: readonly string[];
   /** The dyno's input, in place of the user's. */
   readonly stdin?: Readable;
+  readonly stdout?: Writable;
 };
 
 /** Whether only dynos can reach the server. */
@@ -36,9 +35,13 @@ export function runDatabaseClient(context: Context, url: URL, client: DatabaseCl
 }
 
 async function inDyno(context: Context, client: DatabaseClient): Promise<number> {
-  const { addon, program, args, env, mayReadFiles, before = [] } = client;
+  const { addon, program, args, env, before = [] } = client;
   const { api, screen } = context;
-  const world = { ...context.world, stdin: client.stdin ?? context.world.stdin };
+  const world = {
+    ...context.world,
+    stdin: client.stdin ?? context.world.stdin,
+    stdout: client.stdout ?? context.world.stdout,
+  };
   const terminal = terminalOf(world, true);
   const path = await context.appPath('/dynos');
   // The peer rewrites the internal hostname in environment values, but not in arguments. Replace the first match, which
@@ -50,7 +53,7 @@ async function inDyno(context: Context, client: DatabaseClient): Promise<number>
     attach: true,
     command: [...before, [program, ...words].join(' ')].join(' && '),
     env: { ...terminal.env, ...env },
-    database_shell: { addon, may_read_files: mayReadFiles },
+    database_shell: { addon },
     ...terminal.params,
   };
   return runAttached({ api, screen, world }, terminal, label, () =>

@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { dirname, isAbsolute, posix, resolve } from 'node:path';
+import { dirname, isAbsolute, join, posix, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { pack } from 'tar-stream';
@@ -8,23 +8,53 @@ import { fileError } from '../../line/file-error.ts';
 import { portablePath } from '../../portable-path.ts';
 
 const INCLUDE = /^[ \t]*\\(i|include|ir|include_relative)[ \t]+(?:'([^']+)'|([^\s;]+))/;
-const COPY = /^[ \t]*\\copy\s+[^\s(].*?[\s)]from\s+(?:'([^']+)'|([^\s;]+))/i;
-const WRITE = /^[ \t]*\\(?:copy\s.*[\s)]to|o|out)\s+(?:'([^']+)'|([^\s;]+))/is;
+const OUTPUT = /^[ \t]*\\(?:o|out|gx?|w|write)[ \t]+(?:'([^']+)'|([^\s;(][^\s;]*))/;
+const COPY_TOKENS = /'(?:[^']|'')*'|"[^"]*"|[()]|[^\s()'";]+/g;
 const NOT_A_FILE = /^(?:p?std(?:in|out)$|program$|\||\/dev\/)/i;
 /** A row of COPY data can be far longer than any command that names a file. */
-const LINE_CHARS_MAX = 8_192;
+export const LINE_CHARS_MAX = 8_192;
+
+type SqlFile = { readonly path: string; readonly size: number };
+type OnCommand = (line: string) => void;
 
 /** By their portable paths, at which the dyno gets them. */
-export type SqlFiles = ReadonlyMap<string, { readonly path: string; readonly size: number }>;
+export type SqlFiles = ReadonlyMap<string, SqlFile>;
+
+export type CopiedFile = {
+  readonly file: string;
+  readonly isWritten: boolean;
+  /** The same command with `stdout` in place of the file. */
+  readonly withStdout: string;
+};
+
+/** The file of a `\copy` command, or null. It follows the first `to` or `from` outside quotes and parentheses. */
+export function fileCopiedBy(command: string): CopiedFile | null {
+  if (!/^[ \t]*\\copy\s/i.test(command)) return null;
+  let depth = 0;
+  let direction: string | null = null;
+  for (const { 0: token, index } of command.matchAll(COPY_TOKENS)) {
+    if (direction !== null) {
+      const file = fileAmong([/^'(.*)'$/s.exec(token)?.[1]?.replaceAll("''", "'"), token]);
+      const isWritten = direction === 'to';
+      const withStdout = `${command.slice(0, index)} stdout ${command.slice(index + token.length)}`;
+      return file === null ? null : { file, isWritten, withStdout };
+    }
+    depth += Number(token === '(') - Number(token === ')');
+    if (depth === 0 && /^(?:to|from)$/i.test(token)) direction = token.toLowerCase();
+  }
+  return null;
+}
 
 /** The file that a command of `psql` reads, or null. */
 export function fileReadBy(command: string): string | null {
-  return fileAmong(INCLUDE.exec(command)?.slice(2) ?? COPY.exec(command)?.slice(1));
+  const copied = fileCopiedBy(command);
+  return copied?.isWritten === false ? copied.file : fileAmong(INCLUDE.exec(command)?.slice(2));
 }
 
 /** The file that a command of `psql` writes, or null. */
 export function fileWrittenBy(command: string): string | null {
-  return fileAmong(WRITE.exec(command)?.slice(1));
+  const copied = fileCopiedBy(command);
+  return copied?.isWritten === true ? copied.file : fileAmong(OUTPUT.exec(command)?.slice(1));
 }
 
 function fileAmong([quoted, bare]: readonly (string | undefined)[] = []): string | null {
@@ -33,15 +63,30 @@ function fileAmong([quoted, bare]: readonly (string | undefined)[] = []): string
 }
 
 /** A script, after the files that it reads by relative paths with `\i`, `\ir` and `\copy`. `psql` reports missing ones. */
-export async function findSqlFiles(
-  script: string,
+export async function findSqlFiles(script: string, cwd: string, onCommand?: OnCommand): Promise<SqlFiles> {
+  const { size } = await stat(script);
+  const named = await findNamed(new Map([[portablePath(script), script]]), cwd, onCommand);
+  named.delete(portablePath(script));
+  return new Map([...named, [portablePath(script), { path: script, size }]]);
+}
+
+/** The files that the command of `-c` reads. */
+export function findFilesOf(command: string, cwd: string, onCommand: OnCommand): Promise<SqlFiles> {
+  const script = join(cwd, '-c');
+  return findNamed(new Map([[portablePath(script), script]]), cwd, onCommand, command);
+}
+
+/** @param command stands for the content of the first script */
+async function findNamed(
+  scripts: Map<string, string>,
   cwd: string,
-  onCommand?: (line: string) => void,
-): Promise<SqlFiles> {
-  const scripts = new Map([[portablePath(script), script]]);
-  const files = new Map([[portablePath(script), { path: script, size: (await stat(script)).size }]]);
+  onCommand?: OnCommand,
+  command?: string,
+): Promise<Map<string, SqlFile>> {
+  const files = new Map<string, SqlFile>();
+  const [first] = scripts.keys();
   for (const [inDyno, path] of scripts) {
-    for await (const line of commandLines(path)) {
+    for await (const line of command !== undefined && inDyno === first ? [command] : commandLines(path)) {
       onCommand?.(line);
       const [include, written] = [INCLUDE.exec(line), fileReadBy(line)];
       if (written === null || isAbsolute(written)) continue;
@@ -94,7 +139,7 @@ async function* commandLines(path: string): AsyncGenerator<string> {
     for await (const chunk of createReadStream(path)) {
       const lines = (rest + decoder.decode(chunk as Buffer, { stream: true })).split('\n');
       rest = (lines.pop() ?? '').slice(0, LINE_CHARS_MAX);
-      yield* lines.filter((line) => line.length < LINE_CHARS_MAX && /^[ \t]*\\[ico]/i.test(line));
+      yield* lines.filter((line) => line.length < LINE_CHARS_MAX && /^[ \t]*\\[icogw]/i.test(line));
     }
   } catch (error) {
     throw fileError(path, error);
