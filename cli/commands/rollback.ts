@@ -17,7 +17,7 @@ export default defineCommand({
     confirm: confirmFlag('APP', 'name of the app or its project, to confirm replacing the data'),
   },
   details:
-    'Creates a new release with the code and config vars of an earlier one. The default skips releases that never served. If the newest release is held back, the default is the one that still serves. If a restore point has the data of that time, Kith offers it too. The data comes back for the whole project, and the replaced data is kept as another restore point.',
+    'Creates a new release with the code and config vars of an earlier one. The default skips releases that never served. If the newest release is held back, or its release command failed, the default is the one that still serves. If a restore point has the data of that time, Kith offers it too. The data comes back for the whole project, and the replaced data is kept as another restore point.',
   examples: ['kith rollback', 'kith rollback v5', 'kith rollback --with-data'],
   async run(context) {
     const { args, flags } = context;

@@ -6,10 +6,12 @@ import type { OverviewResource } from '../../src/api/monitoring/overview.ts';
 import type { RestorePointResource, UpdateInfoResource } from '../../src/api/updates/update.ts';
 import {
   defaultTarget,
+  describeDiscard,
   describeDiscarded,
   describeSkip,
   fittingPoint,
   newerCodeWarning,
+  toDiscard,
   versionsIn,
 } from '../../src/api/updates/way-back.ts';
 import type { AppProps } from '../app/props.ts';
@@ -102,8 +104,8 @@ function ToRelease({ app, release, title, onClose }: DialogProps): VNode {
   const running = useResource(`/apps/${app.id}/releases/current`, ONCE);
   const attachments = useResource(`/apps/${app.id}/addon-attachments`, ONCE).data ?? [];
   const [wantsData, setWantsData] = useState<boolean | null>(null);
-  // A rollback undoes the changes of a release that is held back, although the current one does not have them.
-  const held = newest.data?.find(({ status, fallback }) => status === 'succeeded' && fallback?.current);
+  const discarded = toDiscard(newest.data ?? []);
+  const held = discarded.find(({ status }) => status === 'succeeded');
   const current = newest.data && (held ?? running.data);
   const { target, skipped } = release ? { target: release, skipped: [] } : defaultTarget(newest.data ?? []);
   if (current === null || target === undefined || (info === null && error === null))
@@ -119,7 +121,7 @@ function ToRelease({ app, release, title, onClose }: DialogProps): VNode {
         </Loaded>
       </Dialog>
     );
-  const rollback = { current, target, skipped, isNamed: release !== undefined };
+  const rollback = { current, target, skipped, isNamed: release !== undefined || discarded.length > 0 };
   const warning = info && newerCodeWarning(info, rollback);
   const point = info?.has_data === true ? fittingPoint(info, rollback) : null;
   const obstacle = point ? obstacleFor(app, point) : 'No restore point has the data of that time';
@@ -139,6 +141,7 @@ function ToRelease({ app, release, title, onClose }: DialogProps): VNode {
         <WithData {...chosen} />
       ) : (
         <>
+          {discarded.map((each) => each.id !== target.id && <p key={each.id}>{describeDiscard(each)}.</p>)}
           {skipped.length > 0 && <p>{describeSkip(skipped)}.</p>}
           {target.outcome?.state === 'failed' && (
             <Notice
@@ -153,7 +156,7 @@ function ToRelease({ app, release, title, onClose }: DialogProps): VNode {
           </p>
           <ReleaseDiff
             app={app}
-            before={current}
+            before={discarded[0] ?? current}
             after={target}
             keptVars={attachments.flatMap((each) => each.config_vars)}
           />

@@ -371,6 +371,28 @@ const CASES: readonly {
     sends: { 'POST /apps/blog/releases': { release: 'r5' } },
     says,
   })),
+  ...[
+    { newer: [{ status: 'failed' }], release: 'r5', says: /^Discarding v6, whose release command failed\n/ },
+    { newer: [{ status: 'pending' }, { status: 'failed' }], release: 'r5', says: /v7, .*not ended\n.*v6/ },
+    { newer: [{ status: 'failed', rollback: true }], release: 'r4', says: /^Rolling back/ },
+  ].map(({ newer, release, says }) => ({
+    line: 'rollback',
+    api: {
+      'GET /kith/apps/blog/updates': { points: [] },
+      'GET /apps/blog/formation': [],
+      [newest]: [
+        ...newer.map((fields, at) =>
+          releaseOf(5 + newer.length - at, { ...(fields as object), current: false, eligible_for_rollback: false }),
+        ),
+        releaseOf(5),
+        releaseOf(4),
+      ],
+      ...(release === 'r5' && { 'GET /apps/blog/releases/current': releaseOf(5) }),
+      'POST /apps/blog/releases': releaseOf(8),
+    },
+    sends: { 'POST /apps/blog/releases': { release } },
+    says,
+  })),
   ...[true, false].map((may_restore) => ({
     line: 'compose:ps -p notes',
     api: {

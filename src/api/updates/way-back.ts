@@ -8,7 +8,7 @@ export type Rollback = {
   readonly current: Release;
   readonly target: Release;
   readonly skipped: readonly Release[];
-  /** False if the person only wants to take back the last change. */
+  /** False if the person only wants to take back the last change that serves. */
   readonly isNamed: boolean;
 };
 
@@ -16,9 +16,9 @@ export type Rollback = {
 const UPDATE_MS = 3_600_000;
 
 /**
- * Where a rollback leads if it names no release. If the newest is held back, that is the release that serves. From a
- * failed or starting release it skips earlier failures. From any other it skips only releases that never served, so that
- * a second rollback undoes the first. It takes a failed release only if nothing else is left.
+ * Where a rollback leads if it names no release. If there are releases to discard, that is the release that serves.
+ * From a failed or starting release it skips earlier failures. From any other it skips only releases that never served,
+ * so that a second rollback undoes the first. It takes a failed release only if nothing else is left.
  */
 export function defaultTarget(newestFirst: readonly ReleaseResource[]): {
   readonly target: ReleaseResource | undefined;
@@ -26,7 +26,7 @@ export function defaultTarget(newestFirst: readonly ReleaseResource[]): {
 } {
   const [current, ...earlier] = newestFirst.filter((each) => each.eligible_for_rollback);
   const newest = newestFirst.find(({ status }) => status === 'succeeded');
-  if (newest !== undefined && (isHeldBack(newest) || newest.stands_in))
+  if (toDiscard(newestFirst).length > 0 || newest?.stands_in)
     return { target: newestFirst.find((each) => each.current), skipped: [] };
   const state = current?.outcome?.state;
   // A person sees a crash before its verdict is recorded.
@@ -48,8 +48,21 @@ export function defaultTarget(newestFirst: readonly ReleaseResource[]): {
   return { target: earlier[at], skipped: earlier.slice(0, at) };
 }
 
-export function isHeldBack({ status, fallback }: ReleaseResource): boolean {
-  return status === 'succeeded' && fallback?.state === 'kept';
+/**
+ * The newest changes that do not serve: their release command has failed or still runs, or they are held back.
+ * A rollback that has not succeeded has changed nothing, so the next one aims at the same release.
+ */
+export function toDiscard(newestFirst: readonly ReleaseResource[]): readonly ReleaseResource[] {
+  const at = newestFirst.findIndex(({ status }) => status === 'succeeded');
+  const last = newestFirst[at];
+  if (last === undefined || last.slug === null) return [];
+  const newer = newestFirst.slice(0, at).filter(({ rollback }) => rollback !== true);
+  return last.fallback?.state === 'kept' ? [...newer, last] : newer;
+}
+
+export function describeDiscard({ label, status }: Pick<ReleaseResource, 'label' | 'status'>): string {
+  if (status === 'succeeded') return `Discarding ${label}, which failed and is held back`;
+  return `Discarding ${label}, whose release command ${status === 'failed' ? 'failed' : 'has not ended'}`;
 }
 
 export function describeSkip(skipped: readonly Release[]): string {

@@ -2,12 +2,13 @@ import type { ReleaseResource } from '../../../../src/api/deploys/release.ts';
 import type { RestorePointResource, UpdateInfoResource } from '../../../../src/api/updates/update.ts';
 import {
   defaultTarget,
+  describeDiscard,
   describeDiscarded,
   describeSkip,
   fittingPoint,
   newerCodeWarning,
   versionsIn,
-  isHeldBack,
+  toDiscard,
 } from '../../../../src/api/updates/way-back.ts';
 import type { ConfigVars } from '../../../../src/api/config-vars.ts';
 import { describeTakenBack } from '../../../../src/api/deploys/config-in-use.ts';
@@ -36,7 +37,7 @@ type Releases = {
   readonly target: ReleaseResource | undefined;
   readonly skipped: readonly ReleaseResource[];
   readonly current: ReleaseResource | undefined;
-  readonly held: ReleaseResource | undefined;
+  readonly discarded: readonly ReleaseResource[];
   /** The release that undoes the rollback. */
   readonly replaced: Pick<ReleaseResource, 'label' | 'office_label'> | undefined;
 };
@@ -58,7 +59,8 @@ export async function rollBack(context: Context, wish: RollbackWish): Promise<vo
     label === undefined ? wish.to : context.site === null ? label : `site-${label}`,
   );
   const { current, target = current, skipped } = releases;
-  const rollback = current && target && { current, target, skipped, isNamed: wish.to !== undefined };
+  const isNamed = wish.to !== undefined || releases.discarded.length > 0;
+  const rollback = current && target && { current, target, skipped, isNamed };
   const point = named ?? (info && rollback && fittingPoint(info, rollback));
   if (wish.data === 'restore') {
     if (info && point) return rollBackData(context, info, point, wish);
@@ -94,30 +96,29 @@ async function findReleases(context: Context, wanted: string | undefined): Promi
   const canary = (await api.get(`${appPath}/formation`)).find((entry) => entry.canary)?.canary;
   const newest = await newestReleases(api, appPath, 50);
   const eligible = newest.filter((release) => release.eligible_for_rollback);
-  const last = newest.find(({ status }) => status === 'succeeded');
-  const held = last !== undefined && isHeldBack(last) ? last : undefined;
+  const discarded = toDiscard(newest);
   // The release before a canary may be an earlier canary.
-  const name = wanted ?? (held || canary?.release || canary?.percent === 0 ? 'current' : undefined);
+  const name = wanted ?? (discarded.length > 0 || canary?.release || canary?.percent === 0 ? 'current' : undefined);
   return {
     ...(name === undefined
       ? defaultTarget(eligible)
       : { target: await namedRelease(context, name, 'run'), skipped: [] }),
     // The newest release may have failed, and so never ran.
     current: eligible[0],
-    replaced: canary?.stable ?? (held ? eligible.find(({ current }) => current) : eligible[0]),
-    held,
+    replaced: canary?.stable ?? (discarded.length > 0 ? eligible.find(({ current }) => current) : eligible[0]),
+    discarded,
   };
 }
 
-async function rollBackCode(context: Context, { target, skipped, replaced, held }: Releases): Promise<void> {
+async function rollBackCode(context: Context, { target, skipped, replaced, discarded }: Releases): Promise<void> {
   const { api, screen } = context;
   const [app, appPath] = [await context.app(), await context.appPath()];
   if (target === undefined)
     throw new CliError(`${app} has no release to roll back to`, { hint: 'See `kith releases -a APP`' });
   const nameOf = (release: Pick<ReleaseResource, 'label' | 'office_label'>): string =>
     releaseName({ isForPerson: screen.isForPerson || context.site !== null }, release);
-  if (!screen.isJson && held !== undefined && held.id !== target.id)
-    screen.note(`Discarding ${nameOf(held)}, which failed and is held back`);
+  for (const each of discarded)
+    if (!screen.isJson && each.id !== target.id) screen.note(describeDiscard({ ...each, label: nameOf(each) }));
   if (!screen.isJson && skipped.length > 0)
     screen.note(describeSkip(skipped.map((each) => ({ ...each, label: nameOf(each) }))));
   if (!screen.isJson && target.outcome?.state === 'failed')
