@@ -58,7 +58,7 @@ export const SITE_TRIAL_MS = 10 * 60_000;
 export const UPDATE_AGE_MS_MAX = {
   /** An app that sleeps or is stopped may not have run yet, but its backups grow stale. */
   undo: 24 * 3_600_000,
-  /** An app whose front page fails may still take uploads or work off a queue. This bounds how much of that is set aside. */
+  /** The other services of a project may work while an update does not come up. This bounds how much of that is set aside. */
   restore: 15 * 60_000,
 } as const;
 

@@ -181,13 +181,13 @@ test(
   },
 );
 
-test('an automatic update that answers with errors goes back by itself, with its data', LONG, async () => {
+test('an automatic update that answers with errors keeps its data, and names the way back', LONG, async () => {
   await publish('broken-too', 'shop');
   await ash.kith(['images:auto-update', 'on', ...SHOP]);
-  const doctor = async (): Promise<string> => JSON.stringify(await ash.call('/kith/doctor'));
-  await expect
-    .poll(doctor, { timeout: 120_000, interval: 1_000 })
-    .toMatch(/was undone.*To return to what it replaced/);
+  const logs = (): Promise<string> => ash.kith(['logs', '-n', '200', ...SHOP]);
+  const hint = /Keeping the automatic update.*kith rollback (\w+) -a shop-site/;
+  await expect.poll(logs, { timeout: 120_000, interval: 1_000 }).toMatch(hint);
+  await ash.kith(['rollback', hint.exec(await logs())?.[1] ?? '', ...SHOP, '--confirm', 'shop']);
   await answers(ash, 'shop-site', /one has one\n/);
 });
 

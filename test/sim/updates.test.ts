@@ -16,9 +16,9 @@ const backup = '00000001' as BackupId;
 const NO_VARS = { open: () => expect.unreachable() };
 const request = '00000000-0000-4000-8000-000000000002';
 
-test.each(SEEDS)(
-  'across splits, a broken update goes back, and never onto converted data: seed %i',
-  (seed) => {
+test.each(SEEDS.flatMap((seed) => [{ seed, isBegun: false }, { seed, isBegun: true }]))(
+  'across splits, an update with errors stays, unless an older agent has begun its restore: %o',
+  ({ seed, isBegun }) => {
     const [stage, random] = [new Stage(3, seed), new Random(seed)];
     const [host, app] = [stage.peer(0), stage.deployed('wiki', 1)];
     const current = (): ReleaseId => stage.app(host, app).current as ReleaseId;
@@ -59,6 +59,8 @@ test.each(SEEDS)(
     const failure = { cause: 'errors', reason: 'It answers 500' };
     stage.do(host, { type: 'image.trial', app, trial: { ...trial, state: 'kept' } });
     stage.do(host, { type: 'release.outcome', app, release: broken, launch: { isCanary: false, failure } });
+    const begun = { ...trial, state: 'restoring', hasServed: true, restores: [volume] } as const;
+    if (isBegun) stage.do(host, { type: 'image.trial', app, trial: begun });
 
     let isConverted = true;
     const work = (peer: SimPeer): void => {
@@ -88,11 +90,11 @@ test.each(SEEDS)(
       else expect(isConverted, 'the old image has converted data').toBe(false);
     }
     const { imageTrial, releases } = stage.app(host, app);
-    expect([imageTrial?.state, releases.get(current())?.slug?.id, stage.up(app).length]).toEqual([
-      'undone',
-      archive,
-      1,
-    ]);
+    const isOld = releases.get(current())?.slug?.id === archive;
+    expect([imageTrial?.state, isOld, isConverted, stage.up(app).length]).toEqual(
+      isBegun ? ['undone', true, false, 1] : ['kept', false, true, 1],
+    );
+    expect(imageTrial?.notes.join()).toContain('kith rollback');
   },
 );
 

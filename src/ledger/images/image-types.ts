@@ -41,7 +41,7 @@ export type ImageTrial = {
   readonly point?: string;
   /** From `restoring` on: the data that comes back from the point. */
   readonly restores?: readonly DataId[];
-  /** From `restoring` on: the image came up, and then answered with errors. */
+  /** The image came up, and then answered with errors. Only agents before format 24 restore data then. */
   readonly hasServed?: true;
   /** The backup runs that stand in for a point. While `restoring`, those that are left to restore. */
   readonly backups: readonly OpId[];

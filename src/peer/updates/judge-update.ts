@@ -33,7 +33,6 @@ import { findPoint } from '../../ledger/restore-points/points.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import { longStarts } from '../dynos/long-starts.ts';
 import { isExcused } from '../../outcomes/records/fallback.ts';
-import { holdOf } from '../../outcomes/records/standing.ts';
 
 /** `ageMs` is that of the update's release. */
 type Sight = {
@@ -138,6 +137,9 @@ export function judgeUpdate(
     ? `${failed[0].name} was still starting after hours`
     : describeCrash(failed[0]);
   const notes = [`${release.label} never came up: ${why}`];
+  // An image migrates its database before it listens.
+  const outside = outsideNote(view, app, trial, opener);
+  if (outside !== null) return { ...trial, state: 'kept', notes: [...notes, outside] };
   const oldTypes = running.filter((dyno) => dyno.release !== release.id).map(({ type }) => type);
   const point = findPoint(app, trial.point ?? null);
   return point === undefined
@@ -155,18 +157,7 @@ function discarded(app: App, trial: ImageTrial, release: Release): ImageTrial {
   return { ...trial, state: 'undone', notes };
 }
 
-/** Whether the old image may have stored data since the new one failed. A dyno that only stands by does not count. */
-function hasOldServed(app: App, peers: readonly PeerStatus[]): boolean {
-  const release = releaseOfTrial(app);
-  const hold = release === null ? undefined : holdOf(release);
-  if (hold === undefined) return false;
-  return (
-    hold.round > 0 ||
-    (hold.stage === 'trying' && runningDynos(app, peers).some((dyno) => dyno.release !== release?.id))
-  );
-}
-
-/** The new image has run on the data, so all of the data comes back, or the update stays. */
+/** The new image has answered, so it may have stored or converted data. Only a person takes that back. */
 function judgeErrors(
   { view, app, peers, ageMs }: Sight,
   opener: VarOpener,
@@ -175,25 +166,32 @@ function judgeErrors(
   if (!isInTouch(view, app, peers)) return null;
   const stay = (why: string): ImageTrial => ({ ...trial, notes: [...trial.notes, why] });
   if (!haveUpgraded(peers, FORMAT_WITH_WAYS_BACK)) return stay('A host runs an older agent');
+  const outside = outsideNote(view, app, trial, opener);
+  if (outside !== null) return stay(outside);
+  if (mayHaveData(view, app)) return stay(`It may have changed the data. ${wayBackHint(app, trial)}`);
   if (ageMs > UPDATE_AGE_MS_MAX.undo) return stay('It is more than a day old');
   const former = app.releases.get(trial.from);
   if (former !== undefined && outcomeOf(app, former)?.cause === 'errors')
     return stay(`${former.label} had errors too`);
-  const outside = outsideDatabase(view, [app, ...othersOf(view, app)], opener);
-  if (outside !== null) return stay(`${outside} names a database that Kith cannot bring back`);
-  if (!mayHaveData(view, app)) return { ...trial, state: 'undone' };
-  const point = findPoint(app, trial.point ?? null);
-  if (point === undefined) return stay('It may have converted the data, and there is no restore point');
-  const why = hasOldServed(app, peers) ? OLD_HAS_RUN : whyNotReturn(view, peers, app, point, ageMs);
-  if (why !== null) return stay(`${why}. ${rollbackHint(app, point)}`);
-  return {
-    ...trial,
-    state: 'restoring',
-    restores: [app, ...othersOf(view, app)].flatMap((each) => savedData(each, point)),
-  };
+  return { ...trial, state: 'undone' };
 }
 
-/** An image that never came up always goes back. Data that other dynos may have written to stays. */
+/** Null unless the update may have migrated a database that no restore point has. */
+function outsideNote(view: View, app: App, trial: ImageTrial, opener: VarOpener): string | null {
+  const name = outsideDatabase(view, [app, ...othersOf(view, app)], opener);
+  if (name === null) return null;
+  return `${name} names a database that Kith cannot bring back. Restore it if the update has changed it. ${wayBackHint(app, trial)}`;
+}
+
+function wayBackHint(app: App, { point: id, from, backups }: ImageTrial): string {
+  const point = findPoint(app, id ?? null);
+  if (point !== undefined) return rollbackHint(app, point);
+  const copies = backups.length > 0 ? `. For the data, see \`kith backups -a ${app.name}\`` : '';
+  const command = `kith rollback ${app.releases.get(from)?.label ?? from} -a ${app.name}`;
+  return `There is no restore point. To roll back only the image: \`${command}\`${copies}`;
+}
+
+/** Data that other dynos may have written to stays. */
 function undoWithPoint(
   { view, app, peers, ageMs }: Sight,
   trial: ImageTrial,
@@ -263,5 +261,5 @@ export function restoreHint({ run }: StoredBackup): string {
 }
 
 export function rollbackHint({ name }: App, { id }: RestorePoint): string {
-  return `To roll back with all data: \`kith rollback ${id} -a ${name}\``;
+  return `To roll back with the saved data: \`kith rollback ${id} -a ${name}\``;
 }

@@ -8,7 +8,7 @@ export type VarOpener = Pick<LocalPeer, 'open'>;
 const HOST_VAR = /(?:DB|DATABASE|POSTGRES|PG|SQL|MONGO).*(?:HOST|HOSTNAME|SERVER|ADDR|ADDRESS)$/i;
 /** A URL, the form of Go's MySQL driver, and those of libpq and .NET. */
 const ADDRESSES = [
-  /^(?:jdbc:)?(?:postgres|pgsql|mysql|mariadb|mongodb|mssql|sqlserver)[\w+]*:\/\/(?:.*@)?([^/?;]+)/i,
+  /^(?:jdbc:)?(?:postg|pgsql|mysql|mariadb|mongodb|mssql|sqlserver|libsql|cockroach|clickhouse|couchdb|neo4j)[\w+]*:\/\/(?:.*@)?([^/?;]+)/i,
   /@tcp\(([^)]+)\)/,
   /^(?=.*\b(?:dbname|database)=).*\b(?:host|server)=([^\s;]+)/is,
 ];

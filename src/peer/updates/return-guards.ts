@@ -4,6 +4,7 @@ import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { attachmentsOf } from '../../ledger/addons/attachments.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { networkModeOf } from '../../ledger/containers/network-mode.ts';
+import { privilegesOf } from '../../ledger/containers/privileges.ts';
 import { groupsOf } from '../../ledger/groups/groups-of.ts';
 import type { DataId, RestorePoint } from '../../ledger/restore-points/point-types.ts';
 import { findPoint } from '../../ledger/restore-points/points.ts';
@@ -20,11 +21,12 @@ export function othersOf(view: View, app: App): readonly App[] {
   return group?.apps.filter(({ id }) => id !== app.id) ?? [];
 }
 
-/** A config var is the only sign of a database that Kith does not manage. */
+/** A config var may name a database that Kith does not manage, and so may a file that the app is given. */
 export function mayHaveData(view: View, app: App): boolean {
   return (
     [app, ...othersOf(view, app)].some(usesData) ||
-    app.config.entries().some(([key, { value }]) => value !== null && DATABASE_VAR.test(key))
+    app.config.entries().some(([key, { value }]) => value !== null && DATABASE_VAR.test(key)) ||
+    app.containers.values().some((each) => each.files.size + privilegesOf(each, 'folder').length > 0)
   );
 }
 

@@ -1,18 +1,18 @@
 /*
- * An automatic update goes back if it never comes up, or answers with errors. Each state is an `image.trial` op, so any
- * peer can continue.
+ * An automatic update goes back if it never comes up, or answers with errors and has no data. Each state is an
+ * `image.trial` op, so any peer can continue.
  *
  * 1. `watching`: `agent/deploys/images/save-first.ts` records the current release and its restore point, before the new release.
  * 2. `kept`: the host of a dyno saw it serve, or cannot rule that out (`agent/deploys/updates/record-served.ts`). Now only
- *    errors can undo the update. With notes, which say why it stays in spite of them, this state is final.
- * 3. `restoring`: the update has failed (`src/peer/updates/judge-update.ts`). Placement stops the app. A job then saves the
+ *    errors can undo the update. With notes, which say why it stays although it has failed, this state is final.
+ * 3. `restoring`: the update never came up (`src/peer/updates/judge-update.ts`). Placement stops the app. A job then saves the
  *    present data and brings back the point's, as in a person's rollback.
  * 4. `undone`: written together with the rollback. It causes the notification, and `tagStatus` holds the image back.
  *
  * An update that is held back (`src/outcomes/records/fallback.ts`) goes straight to `undone`, and keeps its data.
  * So steps 2 and 3 decide only where that rule does not go back, as for an app with a volume.
  *
- * Invariant: once the new image has served from a volume, the old one returns only together with its data.
+ * Invariant: once the new image has served, only a person takes its data back.
  */
 import { runningDynos } from '../../api/dynos/dyno.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
@@ -92,6 +92,7 @@ function stepReturn(
     };
   }
   if (job.stage !== 'succeeded') {
+    // An agent before format 24 may have begun to restore the data of an image that has served.
     const state = job.stage === 'abandoned' && trial.hasServed !== true ? 'undone' : 'kept';
     return end(state, `The data was not restored: ${job.error}. ${rollbackHint(app, point)}`);
   }

@@ -521,19 +521,28 @@ function share(volume: VolumeId): void {
   write({ type: 'volume.share', app: addApp(7, 'other'), process: 'web', path: '/srv', from });
 }
 
-test('an update that answers with errors goes back with its data, and that can be undone', async () => {
+test('an update that answers with errors keeps its data, until a person takes it back', async () => {
   addSmallVolume();
   await brokenUpdate();
-  expect(await settled()).toMatch(/^."one". old .*500/);
-  expect(pointsOf(app())).toMatchObject([{ reason: 'return', outcome: 'succeeded' }, { outcome: 'failed' }]);
-  await api.call('POST', `/kith/apps/wiki/restore-points/${pointsOf(app())[0]?.id}/returns`, {});
-  expect(await settled()).toMatch(/^."two". converted/);
+  const point = pointsOf(app())[0]?.id;
+  expect(await settled()).toMatch(new RegExp(`^."two". converted .*500.*kith rollback ${point} -a wiki`));
+  await api.call('POST', `/kith/apps/wiki/restore-points/${point}/returns`, {});
+  expect(await settled()).toMatch(/^."one". old/);
+});
+
+test('finishes a restore that an older agent has begun after errors', async () => {
+  const restores = [addSmallVolume()];
+  await brokenUpdate();
+  const trial = app().imageTrial as ImageTrial;
+  await saveTrial(api.localPeer, app().id, { ...trial, state: 'restoring', hasServed: true, restores });
+  expect(await settled()).toMatch(/^."one". old/);
 });
 
 test.each([
   ['one', 'errors', {}],
   ['two', 'visitor_errors', {}],
   ['two', 'errors', { DB_HOST: 'nas' }],
+  ['two', 'errors', { STORE: 'libsql://nas' }],
   ['two', 'errors', { PAPERLESS_DBHOST: 'nas' }],
 ])('an app without volumes runs image %s after %s, with the vars %j', async (image, cause, vars) => {
   await api.call('PATCH', '/apps/wiki/config-vars', vars);
@@ -541,31 +550,27 @@ test.each([
   expect(await settled()).toContain(`["${image}"]`);
 });
 
-test.each<[string, (volume: VolumeId) => unknown, string]>([
-  ['a huge volume', () => (volumeBytes = 2 ** 40), 'no restore point'],
-  ['a volume of unknown size', () => (volumeBytes = null), 'no restore point'],
-  ['an opt-out', () => deploy({ auto_update: true, back_up_first: false }), 'no restore point'],
-  [
-    'an older cluster',
-    () => write({ type: 'safeguard.set', changes: { 'save-before-updates': false } }),
-    'no restore point',
-  ],
-  ['a shared volume', share, '"other" may have written'],
-])('with %s, an update that answers with errors stays', async (_, arrange, why) => {
-  await arrange(addSmallVolume());
+test.each<[string, () => unknown]>([
+  ['a huge volume', () => (volumeBytes = 2 ** 40)],
+  ['a volume of unknown size', () => (volumeBytes = null)],
+  ['an opt-out', () => deploy({ auto_update: true, back_up_first: false })],
+  ['an older cluster', () => write({ type: 'safeguard.set', changes: { 'save-before-updates': false } })],
+])('with %s, an update that answers with errors has no restore point', async (_, arrange) => {
+  addSmallVolume();
+  await arrange();
   await brokenUpdate();
-  expect(await settled()).toMatch(new RegExp(`^."two". converted .*${why}`));
+  expect(await settled()).toMatch(/^."two". converted .*no restore point.*kith rollback v\d+ -a wiki/);
 });
 
 test.each<[string, () => unknown, number]>([
   ['real work', () => {}, UPDATE_AGE_MS_MAX.restore + 1],
-  ['The disk is full', () => (isDiskFull = true), 0],
   ['lacks some of the data', () => addBackedUpVolume('later', '/app/b'), 0],
-])('an update stays in spite of its restore point: %s', async (why, arrange, laterMs) => {
+])('not all data goes back in spite of a restore point: %s', async (why, arrange, ageMs) => {
   addSmallVolume();
-  await brokenUpdate();
+  await failingUpdate();
   arrange();
-  expect(await settled(laterMs)).toMatch(new RegExp(`^."two". converted .*${why}.*kith rollback`));
+  const point = pointsOf(app())[0] ?? expect.unreachable();
+  expect(whyNotReturn(api.localPeer.view(), api.localPeer.peers(), app(), point, ageMs)).toContain(why);
 });
 
 test("a project's database goes back only if no other service can have written to it", async () => {
@@ -636,22 +641,22 @@ test.each([
   [{ SOURCE: 'jdbc:mariadb://nas/wiki' }, false],
   [{ DB_HOST: 'db:5432', DATABASE_URL: 'postgres://ann:a/b@db/wiki?sslmode=disable' }, true],
   [{ DATABASE_URL: 'sqlite:///data/db', DB_HOST: 'localhost', DB_USER: 'ann', SMTP_HOST: 'nas' }, true],
-])('an update beside a database that the point lacks stays: %j', async (vars, goesBack) => {
+])('an image that never came up stays beside a database that the point lacks: %j', async (vars, goesBack) => {
   addSmallVolume();
   await deploy();
   const services = [{ type: 'web' as ProcessType, names: ['db'], ports: [] }];
   write({ type: 'group.set', app: app().id, group: { id: 'shop', name: 'shop', services } });
   await api.call('PATCH', '/apps/wiki/config-vars', vars);
-  await brokenUpdate();
+  await saveTrial(api.localPeer, app().id, await failingUpdate());
+  for (const volume of app().volumes.keys()) files.set(volume, 'converted');
   expect(await settled()).toMatch(goesBack ? /^."one". old/ : /^."two". converted .*names a database/);
 });
 
 test('an update stays if the image before it had errors too', async () => {
-  addSmallVolume();
   await brokenUpdate();
   const launch = { isCanary: false, failure: { cause: 'errors', reason: 'It answers 500' } };
   write({ type: 'release.outcome', app: app().id, release: app().imageTrial?.from as ReleaseId, launch });
-  expect(await settled()).toMatch(/^."two". converted .*had errors too/);
+  expect(await settled()).toMatch(/^."two". .*had errors too/);
 });
 
 test('a restore point that fails stops the update', async () => {
