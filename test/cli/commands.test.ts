@@ -382,7 +382,11 @@ const CASES: readonly {
       'GET /apps/blog/formation': [],
       [newest]: [
         ...newer.map((fields, at) =>
-          releaseOf(5 + newer.length - at, { ...(fields as object), current: false, eligible_for_rollback: false }),
+          releaseOf(5 + newer.length - at, {
+            ...(fields as object),
+            current: false,
+            eligible_for_rollback: false,
+          }),
         ),
         releaseOf(5),
         releaseOf(4),

@@ -181,15 +181,19 @@ test(
   },
 );
 
-test('an automatic update that answers with errors keeps its data, and names the way back', LONG, async () => {
-  await publish('broken-too', 'shop');
-  await ash.kith(['images:auto-update', 'on', ...SHOP]);
-  const logs = (): Promise<string> => ash.kith(['logs', '-n', '200', ...SHOP]);
-  const hint = /Keeping the automatic update.*kith rollback (\w+) -a shop-site/;
-  await expect.poll(logs, { timeout: 120_000, interval: 1_000 }).toMatch(hint);
-  await ash.kith(['rollback', hint.exec(await logs())?.[1] ?? '', ...SHOP, '--confirm', 'shop']);
-  await answers(ash, 'shop-site', /one has one\n/);
-});
+test(
+  'an automatic update that answers with errors keeps its data, and names the way back',
+  LONG,
+  async () => {
+    await publish('broken-too', 'shop');
+    await ash.kith(['images:auto-update', 'on', ...SHOP]);
+    const logs = (): Promise<string> => ash.kith(['logs', '-n', '200', ...SHOP]);
+    const hint = /Keeping the automatic update.*kith rollback (\w+) -a shop-site/;
+    await expect.poll(logs, { timeout: 120_000, interval: 1_000 }).toMatch(hint);
+    await ash.kith(['rollback', hint.exec(await logs())?.[1] ?? '', ...SHOP, '--confirm', 'shop']);
+    await answers(ash, 'shop-site', /one has one\n/);
+  },
+);
 
 test('without a volume, a failed update never replaces the old image, and is discarded', LONG, async () => {
   const plain = ['-a', 'plain'];

@@ -16,7 +16,12 @@ const backup = '00000001' as BackupId;
 const NO_VARS = { open: () => expect.unreachable() };
 const request = '00000000-0000-4000-8000-000000000002';
 
-test.each(SEEDS.flatMap((seed) => [{ seed, isBegun: false }, { seed, isBegun: true }]))(
+test.each(
+  SEEDS.flatMap((seed) => [
+    { seed, isBegun: false },
+    { seed, isBegun: true },
+  ]),
+)(
   'across splits, an update with errors stays, unless an older agent has begun its restore: %o',
   ({ seed, isBegun }) => {
     const [stage, random] = [new Stage(3, seed), new Random(seed)];

@@ -13,6 +13,7 @@ import type { PromotionResource } from '../../../src/api/pipelines/promotion.ts'
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
+import { keepMounts } from './keep-mounts.ts';
 import { route } from '../router.ts';
 import { mustFindRelease } from '../../../src/api/deploys/release.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
@@ -43,6 +44,8 @@ async function create(
       FORMAT_WITH_FALLBACKS,
       'promotions of an earlier release',
     );
+  for (const id of targets)
+    await keepMounts(request.api, request.appNamed(id, 'deploy'), (named ?? currentRelease(source))?.slug);
   const promotion = request.freshId('promotion') as PromotionId;
   await request.command({
     type: 'promotion.create',

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { AppId, ReleaseId } from '../../../src/ids.ts';
-import type { Command } from '../../../src/ledger/command.ts';
+import type { CommandOf } from '../../../src/ledger/command.ts';
 import { releasedAgain } from '../../../src/ledger/releases/latest-push.ts';
 import { isInReach, uploadsInReach } from '../../../src/ledger/reach.ts';
 import { mustFindRelease, mustFindSlug, releaseResource } from '../../../src/api/deploys/release.ts';
@@ -19,6 +19,7 @@ import { reasonOf } from '../open-streams.ts';
 import { outputSecret, readOutputSecret } from '../output-secret.ts';
 import { streamOutput } from '../output-stream.ts';
 import { route } from '../router.ts';
+import { keepMounts } from './keep-mounts.ts';
 import { madeRelease } from './results.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { FORMAT_WITH_FALLBACKS } from '../../../src/ledger/format.ts';
@@ -55,7 +56,10 @@ async function create(
 ): Promise<Reply<ReleaseResource>> {
   if (params.force === true)
     mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_FALLBACKS, 'forced releases');
-  const ops = await request.command(commandOf(request.app(), params));
+  const command = commandOf(request.app(), params);
+  const slug = 'slug' in command ? command.slug : request.app().releases.get(command.to)?.slug;
+  await keepMounts(request.api, request.app(), slug);
+  const ops = await request.command(command);
   const app = request.app();
   return created(presentRelease(request, app, madeRelease(app, ops)));
 }
@@ -98,7 +102,10 @@ export function presentRelease(request: ApiRequest, app: App, release: Release):
 }
 
 /** `release` requests a rollback. `slug` releases one of the app's slugs, which is how clients retry a release. */
-function commandOf(app: App, params: BodyOf<typeof releaseEndpoints.create>): Command {
+function commandOf(
+  app: App,
+  params: BodyOf<typeof releaseEndpoints.create>,
+): CommandOf<'release.rollback' | 'release.deploy'> {
   if (params.release !== undefined) {
     return { type: 'release.rollback', app: app.id, to: mustFindRelease(app, params.release).id };
   }

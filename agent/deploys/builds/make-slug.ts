@@ -129,7 +129,7 @@ export async function makeSlug(
   }
   if (variantOf?.format === 'image') throw new NoVariant('its Dockerfile was not found');
   const stack = await stackOf(parts, app, print, signal, variantOf?.stack);
-  const place = await placeApp(root, { ...app, layout }, print);
+  const place = await placeApp(root, { layout }, print);
   const hasOldDefaults = keepsDefaults(parts.localPeer.view(), app, variantOf);
   const web = webBefore(parts.localPeer.view(), app, variantOf);
   const compiled = await compileApp({

@@ -70,7 +70,7 @@ test.each(['apps/shop', "Bo's shop"])(
     await using dir = await tempDir('kith-upload-');
     archiveOf(dir.path, 'slug', { [`${folder}/.kith/buffering`]: '' });
     const layout = { folder, context: 'root' } as Parameters<typeof placeApp>[1]['layout'];
-    await placeApp(join(dir.path, 'slug'), { layout, volumes: new Map() }, () => {});
+    await placeApp(join(dir.path, 'slug'), { layout }, () => {});
     const source = createReadStream(archiveOf(dir.path, 'slug', {}));
     const packed = await packUpload(source, join(dir.path, 'scratch'), new FileBlobs(dir.path), 'x64', NEVER);
     expect(packed.wantsBuffering).toBe(true);

@@ -5,9 +5,13 @@
  */
 import { mkdir, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import { quote, split } from 'shlex';
 import { readScript } from '../../../../outside/read-script.ts';
 import { folderAdvice } from '../../../../src/deploys/builds/layout/app-folders.ts';
+import {
+  FOLDER_PROFILE,
+  folderInProfile,
+  homeLine,
+} from '../../../../src/deploys/builds/layout/folder-profile.ts';
 import { inFolder, isWithin, parentOf, resolvePath } from '../../../../src/deploys/builds/layout/paths.ts';
 import type { SourceTree } from '../../../../src/deploys/builds/layout/source-tree.ts';
 import { findSurroundings, VERSION_FILES } from '../../../../src/deploys/builds/layout/surroundings.ts';
@@ -31,7 +35,7 @@ export type Place = {
 /** Arranges the unpacked repository for buildpacks. */
 export async function placeApp(
   root: string,
-  { layout, volumes }: Pick<App, 'layout' | 'volumes'>,
+  { layout }: Pick<App, 'layout'>,
   print: (line: string) => void,
 ): Promise<Place> {
   const tree = await diskTree(root);
@@ -42,13 +46,7 @@ export async function placeApp(
     await keepOnly(root, folder);
     return { appDir: root, env: {}, advice: null };
   }
-  const home = `/app/${folder}`;
-  print(`       It uses other parts of the repository, so its processes start in ${home}`);
-  for (const { name, mount } of volumes.values())
-    if (mount !== null && isWithin('/app', mount.path) && !isWithin(home, mount.path))
-      print(
-        ` !     The volume "${name}" is at ${mount.path}. If the app uses a relative path, mount it below ${home}`,
-      );
+  print(`       It uses other parts of the repository, so its processes start in /app/${folder}`);
   // Go rejects a module below a go.work that does not list it.
   const env: Record<string, string> = tree.entries.has(inFolder(folder, 'go.work')) ? {} : { GOWORK: 'off' };
   for (const workspace of workspaces) {
@@ -110,15 +108,12 @@ async function inherit(tree: SourceTree, workspace: Workspace, root: string, fol
 
 /** The app's folder in an unpacked slug, as `writeProfile` recorded it. */
 export async function appDirIn(root: string): Promise<string> {
-  const profile = (await readAppFile(root, '.profile.d/folder.sh')) ?? '';
-  const quoted = /^export HOME="\$HOME"\/((?:[^\s'"\\$]|'[^']*'|"'+")+)\n/.exec(profile)?.[1] ?? '';
-  return join(root, resolvePath('', split(quoted)[0] ?? '') ?? '');
+  return join(root, folderInProfile((await readAppFile(root, FOLDER_PROFILE)) ?? ''));
 }
 
 /** The root's own profile belongs to another app. */
 async function writeProfile(root: string, folder: string): Promise<void> {
   for (const name of ['.profile', '.profile.d']) await rm(join(root, name), { recursive: true, force: true });
   await mkdir(join(root, '.profile.d'));
-  const script = `export HOME="$HOME"/${quote(folder)}\n${ENTER_FOLDER}`;
-  await writeFile(join(root, '.profile.d', 'folder.sh'), script);
+  await writeFile(join(root, FOLDER_PROFILE), homeLine(folder) + ENTER_FOLDER);
 }

@@ -98,19 +98,24 @@ async function findReleases(context: Context, wanted: string | undefined): Promi
   const eligible = newest.filter((release) => release.eligible_for_rollback);
   const discarded = toDiscard(newest);
   // The release before a canary may be an earlier canary.
-  const name = wanted ?? (discarded.length > 0 || canary?.release || canary?.percent === 0 ? 'current' : undefined);
+  const name =
+    wanted ?? (discarded.length > 0 || canary?.release || canary?.percent === 0 ? 'current' : undefined);
   return {
     ...(name === undefined
       ? defaultTarget(eligible)
       : { target: await namedRelease(context, name, 'run'), skipped: [] }),
     // The newest release may have failed, and so never ran.
     current: eligible[0],
-    replaced: canary?.stable ?? (discarded.length > 0 ? eligible.find(({ current }) => current) : eligible[0]),
+    replaced:
+      canary?.stable ?? (discarded.length > 0 ? eligible.find(({ current }) => current) : eligible[0]),
     discarded,
   };
 }
 
-async function rollBackCode(context: Context, { target, skipped, replaced, discarded }: Releases): Promise<void> {
+async function rollBackCode(
+  context: Context,
+  { target, skipped, replaced, discarded }: Releases,
+): Promise<void> {
   const { api, screen } = context;
   const [app, appPath] = [await context.app(), await context.appPath()];
   if (target === undefined)
@@ -118,7 +123,8 @@ async function rollBackCode(context: Context, { target, skipped, replaced, disca
   const nameOf = (release: Pick<ReleaseResource, 'label' | 'office_label'>): string =>
     releaseName({ isForPerson: screen.isForPerson || context.site !== null }, release);
   for (const each of discarded)
-    if (!screen.isJson && each.id !== target.id) screen.note(describeDiscard({ ...each, label: nameOf(each) }));
+    if (!screen.isJson && each.id !== target.id)
+      screen.note(describeDiscard({ ...each, label: nameOf(each) }));
   if (!screen.isJson && skipped.length > 0)
     screen.note(describeSkip(skipped.map((each) => ({ ...each, label: nameOf(each) }))));
   if (!screen.isJson && target.outcome?.state === 'failed')

@@ -53,6 +53,28 @@ test.each<[Partial<Layout>, string]>([
   expect(await run(layout, await tarFolder(dir.path))).toContain(said);
 });
 
+test.each<[string, Partial<Layout>, string, string]>([
+  ['into its folder', { context: 'root' }, '/app/data', '/app/api/data'],
+  ['out of its folder', { context: 'folder' }, '/app/api/data', '/app/data'],
+  ['to another folder', { folder: 'shop', context: 'root' }, '/app/api/data', '/app/shop/data'],
+])('a build that moves the app %s fails until its volume follows', async (_, changes, before, after) => {
+  await using peer = await openBuildPeer();
+  const files = { 'api/Procfile': 'web: ls', 'shop/Procfile': 'web: pwd', '.cache/x': '' };
+  const context = before === '/app/data' ? 'folder' : 'root';
+  const volumes = new Map();
+  const mountAt = (path: string) => volumes.set('v', { name: 'data', mount: { type: 'web', path } });
+  const layout: Layout = { ...NO_LAYOUT, folder: 'api', context };
+  const app = peer.localPeer.createApp('shop', { layout, volumes });
+  mountAt(before);
+  expect((await peer.build(app, files)).output).toContain('Released');
+  const { id } = peer.localPeer.current(app.id);
+  Object.assign(layout, changes);
+  expect((await peer.build(app, files)).output).toContain(`\`kith volumes:mount data web:${after} -a shop\``);
+  expect(peer.localPeer.current(app.id).id).toBe(id);
+  mountAt(after);
+  expect((await peer.build(app, files)).output).toContain('Released');
+});
+
 test('builds a package of an npm workspace after those that it needs', async () => {
   const files = {
     'package.json': '{"workspaces":["p/*"],"scripts":{"build":"false"}}',

@@ -1,0 +1,45 @@
+import { Readable } from 'node:stream';
+import { expect, test } from 'vitest';
+import { mustKeepMounts } from '../../../../agent/lib/must-keep-mounts.ts';
+import type { PlatformError } from '../../../../src/errors.ts';
+import type { App } from '../../../../src/ledger/apps/app-types.ts';
+import type { SlugRef } from '../../../../src/ledger/releases/release-types.ts';
+import { FileBlobs } from '../../../api/file-blobs.ts';
+import { tempDir } from '../../../helpers/temp-dir.ts';
+import { FakeHost } from '../fake-host.ts';
+
+const volumeAt = (path: string, links?: string[]) => ({
+  volumes: new Map([['v', { name: 'data', mount: { type: 'web', path }, links }]]),
+});
+const container = (fields: object) => ({ containers: new Map([['web', { settings: {}, ...fields }]]) });
+
+test.each<[string, string, object, string | null]>([
+  ['/app', '/srv/', volumeAt('/app/data'), '`kith volumes:mount data web:/srv/data -a shop`'],
+  ['/app', '/srv', volumeAt('/srv/data'), null],
+  ['/app', '/srv', volumeAt('/application'), null],
+  ['/app', '/app/', volumeAt('/app/data'), null],
+  ['', '/app', volumeAt('/data'), null],
+  ['/app', '/srv', { ...volumeAt('/app/data'), ...container({ settings: { workingDir: '/app' } }) }, null],
+  ['/app', '/srv', { ...volumeAt('/app/data'), group: {} }, null],
+  ['/app', '/srv', volumeAt('/kept', ['/app/db']), 'use /srv/data/db, then run `kith volumes:mount data web:/srv/data'],
+  ['/app', '/srv', volumeAt('/srv/data', ['/app/db']), null],
+  ['/app', '/srv', container({ privileges: [{ kind: 'folder', name: 'nas', path: '/app/in' }] }), '"nas" at /srv/in'],
+])('judges a WORKDIR that changes from "%s" to "%s": case %#', async (from, to, fields, cure) => {
+  await using dir = await tempDir();
+  const [blobs, localPeer] = [new FileBlobs(dir.path), new FakeHost()];
+  const imageIn = async (WorkingDir: string): Promise<SlugRef> => {
+    const rootfs = { diff_ids: [`sha256:${'a'.repeat(64)}`] };
+    const config = JSON.stringify({ os: 'linux', architecture: 'amd64', config: { WorkingDir }, rootfs });
+    const blob = await blobs.write(Readable.from([Buffer.from(config)]));
+    const plain = { commit: null, buildpack: null, source: null, processTypes: {} };
+    return { ...blob, ...plain, arch: 'x64', stack: 'container', format: 'image' };
+  };
+  const { id } = localPeer.createApp('shop', fields as Partial<App>);
+  localPeer.rollback(id, await imageIn(from));
+  const { signal } = new AbortController();
+  const hint = await mustKeepMounts({ blobs, localPeer }, localPeer.app(id), await imageIn(to), signal).then(
+    () => null,
+    (error: PlatformError) => error.hint,
+  );
+  expect(hint).toEqual(cure === null ? null : expect.stringContaining(cure));
+});
