@@ -70,7 +70,7 @@ async function profileIn(path: string): Promise<string> {
   source.on('error', (error) => entries.destroy(error)).pipe(entries);
   try {
     for await (const entry of entries) {
-      const [name, { size = 0 }] = [posix.normalize(entry.header.name), entry.header];
+      const [name, { size }] = [posix.normalize(entry.header.name), entry.header];
       if (name === FOLDER_PROFILE && size <= PROFILE_BYTES_MAX) return await text(entry);
       if ((name.split('/')[0] ?? '') > posix.dirname(FOLDER_PROFILE)) break;
       entry.resume();

@@ -2,7 +2,6 @@ import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { mustKeepMounts } from '../../../../agent/lib/must-keep-mounts.ts';
 import type { PlatformError } from '../../../../src/errors.ts';
-import type { App } from '../../../../src/ledger/apps/app-types.ts';
 import type { SlugRef } from '../../../../src/ledger/releases/release-types.ts';
 import { FileBlobs } from '../../../api/file-blobs.ts';
 import { tempDir } from '../../../helpers/temp-dir.ts';
@@ -21,9 +20,19 @@ test.each<[string, string, object, string | null]>([
   ['', '/app', volumeAt('/data'), null],
   ['/app', '/srv', { ...volumeAt('/app/data'), ...container({ settings: { workingDir: '/app' } }) }, null],
   ['/app', '/srv', { ...volumeAt('/app/data'), group: {} }, null],
-  ['/app', '/srv', volumeAt('/kept', ['/app/db']), 'use /srv/data/db, then run `kith volumes:mount data web:/srv/data'],
+  [
+    '/app',
+    '/srv',
+    volumeAt('/kept', ['/app/db']),
+    'use /srv/data/db, then run `kith volumes:mount data web:/srv/data',
+  ],
   ['/app', '/srv', volumeAt('/srv/data', ['/app/db']), null],
-  ['/app', '/srv', container({ privileges: [{ kind: 'folder', name: 'nas', path: '/app/in' }] }), '"nas" at /srv/in'],
+  [
+    '/app',
+    '/srv',
+    container({ privileges: [{ kind: 'folder', name: 'nas', path: '/app/in' }] }),
+    '"nas" at /srv/in',
+  ],
 ])('judges a WORKDIR that changes from "%s" to "%s": case %#', async (from, to, fields, cure) => {
   await using dir = await tempDir();
   const [blobs, localPeer] = [new FileBlobs(dir.path), new FakeHost()];
@@ -34,7 +43,7 @@ test.each<[string, string, object, string | null]>([
     const plain = { commit: null, buildpack: null, source: null, processTypes: {} };
     return { ...blob, ...plain, arch: 'x64', stack: 'container', format: 'image' };
   };
-  const { id } = localPeer.createApp('shop', fields as Partial<App>);
+  const { id } = localPeer.createApp('shop', fields);
   localPeer.rollback(id, await imageIn(from));
   const { signal } = new AbortController();
   const hint = await mustKeepMounts({ blobs, localPeer }, localPeer.app(id), await imageIn(to), signal).then(
