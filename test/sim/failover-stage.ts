@@ -9,6 +9,7 @@ import type { FaultKind } from './faults.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { SimRoles } from './sim-roles.ts';
 import { SimServers } from './sim-servers.ts';
+import { mustComeToRest, sendHome } from './sim-homes.ts';
 import { Stage } from './stage.ts';
 
 export const VOLUME = '00000000-0000-4000-8000-000000000001' as VolumeId;
@@ -130,7 +131,7 @@ export class FailoverStage extends Stage {
     };
   }
 
-  setDisk(host: SimPeer, trouble: string | null, freeMiB = trouble === 'full' ? 0 : 50_000): void {
+  setDisk(host: SimPeer, trouble: string | null, freeMiB = trouble === 'full' ? 0 : 45_000): void {
     this.servers.unwritable[trouble === null ? 'delete' : 'add'](host);
     this.keepers.full = trouble === null ? null : host;
     const disk = { freeMiB, totalMiB: 100_000, ...(trouble !== null && { trouble }) };
@@ -183,6 +184,11 @@ export function playFailover(seed: number, flaw: SimServers['flaw'] = null): num
   const stage = new FailoverStage([3, 2, 3, 4][seed % 4] ?? 3, seed, KINDS);
   const { servers, keepers } = stage;
   const { random, faults } = stage.sim;
+  const hasReturns = seed % 4 === 2;
+  if (hasReturns) {
+    for (const peer of stage.peers) stage.setDisk(peer, null);
+    sendHome(stage, (from, peer) => keepers.dispatch(from, { tag: 'target', peer }));
+  }
   Object.assign(servers, { flaw, orderMsMax: random.pick([50, 300, 3_000]) });
   keepers.loss = random.pick([0, 0.1, 0.4]) ?? 0;
   faults.run(random.between(8_000, 80_000));
@@ -205,6 +211,7 @@ export function playFailover(seed: number, flaw: SimServers['flaw'] = null): num
   servers.broken.clear();
   // Outlasts the longest back-off of a crashed dyno.
   stage.untilSafe(1_800_000);
+  if (hasReturns) mustComeToRest(stage, () => [stage.cast().primary, stage.cast().follower]);
   return stage.roles.epoch - 1;
 }
 

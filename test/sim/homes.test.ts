@@ -7,7 +7,7 @@ import { choiceRecord, failureRecord, planReturns } from '../../src/data/volumes
 import { returnWaitMs, whyAway } from '../../src/data/volumes/why-away.ts';
 import { FailoverStage } from './failover-stage.ts';
 import { MirrorStage, strike } from './mirror-stage.ts';
-import { sendHome } from './sim-homes.ts';
+import { mustComeToRest, sendHome } from './sim-homes.ts';
 import type { SimPeer } from './sim-peer.ts';
 
 type AnyStage = MirrorStage | FailoverStage;
@@ -142,6 +142,33 @@ test('a database returns after the switch for a restart, and waits longer each t
     stage.setDisk(stage.peer(0), null);
     expect(untilHome(stage)).toBe(minutes);
   }
+});
+
+test.each([
+  ['a small volume goes home', 1024 ** 2, 'home'],
+  ['a volume that no longer fits its home keeps its copy', 4 * 1024 ** 3, 'away'],
+])('on disks that are over half full, %s', (_, bytes, place) => {
+  const stage = withReturns(fastVolumes());
+  stage.mirrors.bytes = bytes;
+  stage.peer(0).crash('power-off');
+  untilAway(stage);
+  stage.run(70_000);
+  const { holder } = stage.cast();
+  stage.peer(0).start();
+  mustComeToRest(stage, () => [stage.cast().writer, stage.cast().holder]);
+  if (place === 'away') expect(stage.cast().holder.name).toBe(holder.name);
+  else expect(writerIn(stage).name).toBe(stage.peer(0).name);
+});
+
+test("a follower that takes its home's reserve counts as a failed return", () => {
+  const stage = withReturns(new FailoverStage(3));
+  moveAway(stage);
+  const here = writerIn(stage);
+  const { watch } = planReturns(new Map(), sightIn(stage), here.peer, here.now());
+  const filled = sightIn(stage, () => ({ disk: { freeMiB: 3_000, totalMiB: 100_000 } }));
+  const next = planReturns(watch, filled, here.peer, here.now());
+  expect(next.records).toMatchObject([{ home: { cause: 'failed' } }]);
+  expect(planReturns(next.watch, filled, here.peer, here.now()).records).toEqual([]);
 });
 
 test('a failover between two other hosts does not count against the home', () => {

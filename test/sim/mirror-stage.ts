@@ -6,6 +6,7 @@ import { KINDS } from './failover-stage.ts';
 import type { FaultKind } from './faults.ts';
 import { SimMirrors } from './sim-mirrors.ts';
 import type { SimPeer } from './sim-peer.ts';
+import { mustComeToRest, sendHome } from './sim-homes.ts';
 import { Stage } from './stage.ts';
 import { watchSingleCopy } from './single-copy.ts';
 import { DEFAULT_POLICY } from '../../src/ledger/protection/policy.ts';
@@ -136,6 +137,7 @@ export function playMirrors(seed: number): number {
   // The other seeds keep the bound on lost writes. The cluster's size also depends on the seed.
   const hasBadDisks = seed % 3 !== 0;
   const { random, faults } = stage.sim;
+  if (seed % 2 === 0) sendHome(stage, (from, to) => mirrors.move(from, to));
   for (const voters of mirrors.voters) voters.loss = random.pick([0, 0.1, 0.5]) ?? 0;
   faults.run(random.between(8_000, 60_000));
   for (let blow = 0; blow < BLOWS; blow += 1) {
@@ -163,6 +165,7 @@ export function playMirrors(seed: number): number {
     )
   )
     throw new Error('Writes that a takeover left behind are not kept');
+  if (seed % 2 === 0) mustComeToRest(stage, () => [stage.cast().writer, stage.cast().holder]);
   return files.losses.length;
 }
 

@@ -1,9 +1,12 @@
 import { dequal } from 'dequal';
 import type { OpId, PeerId, VolumeId } from '../../src/ids.ts';
+import { isAway } from '../../src/ledger/volumes/home-of.ts';
 import { mirrorOf, writerOf } from '../../src/ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
 import { heldFact, takeOver } from '../../src/data/live-copies/held-mirrors.ts';
-import { mirroredIn, planFeeds } from '../../src/data/live-copies/plan-feeds.ts';
+import { needsSize } from '../../src/data/live-copies/mirror-hosts.ts';
+import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
+import { mirroredIn, planFeeds, type FeedPlan } from '../../src/data/live-copies/plan-feeds.ts';
 import { ownedVolumes } from '../../src/api/data/volume.ts';
 import { drainMoves } from '../../src/peer/mirror-moves.ts';
 import { mirrorWorldOf } from '../../src/peer/mirror-world.ts';
@@ -29,6 +32,7 @@ const LOOK_MS = 250;
 const LOOKS_PER_ROUND = 12;
 const LOOKS_PER_WALK = 3 * LOOKS_PER_ROUND;
 const MOVE_MS = 60_000;
+const MEASURE_MS = 5_000;
 
 class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffect> {
   protected readonly restore = restoreMirror;
@@ -138,6 +142,10 @@ class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffe
 export class SimMirrors {
   readonly files: SimMirrorFiles;
   readonly voters: readonly [MirrorVoters, ...MirrorVoters[]];
+  /** The size of all volumes together. */
+  bytes = 1024 ** 2;
+  readonly #seeded = new Set<string>();
+  readonly #measuredAt = new Map<string, number>();
   readonly #sim: Sim;
   readonly #volumes: ReadonlySet<VolumeId>;
   readonly #moves = new Map<SimPeer, { readonly run: number; readonly to: PeerId; readonly until: number }>();
@@ -183,7 +191,7 @@ export class SimMirrors {
     if (count % LOOKS_PER_ROUND === 0) {
       const plans = planFeeds(peer.state.fold.view, peer.peer);
       for (const plan of plans)
-        if (files.round(peer, plan) && count % LOOKS_PER_WALK === 0) files.verify(peer, plan);
+        if (!this.#isSeeding(peer, plan) && files.round(peer, plan) && count % LOOKS_PER_WALK === 0) files.verify(peer, plan);
       if (peer.trouble === null) files.dropSpare(peer);
       for (const { to } of drainMoves(peer.state)) this.move(peer, to);
       const facts = Object.fromEntries(
@@ -200,6 +208,7 @@ export class SimMirrors {
         facts[volume] = {
           copy,
           ...(verification && { verification }),
+          ...(this.#hasMeasured(peer, volume, copy) && { neededBytes: this.bytes }),
           ...(files.isAhead(peer, copy) && { isAhead: true }),
         };
       }
@@ -208,6 +217,27 @@ export class SimMirrors {
     for (const voters of this.voters) if (this.#sim.random.chance(0.6)) voters.look(peer);
     this.#finishMove(peer);
     this.#keep(peer);
+  }
+
+  /** A home first copies its kept folder, so it reports no mirror when the feed begins. */
+  #isSeeding(peer: SimPeer, { to, parts: [part] }: FeedPlan): boolean {
+    const { view } = peer.state.fold;
+    const volume = mirroredIn(view.apps).find((each) => each.volume.id === part?.volume)?.volume;
+    if (part === undefined || volume?.home?.peer !== to || !isAway(view, volume)) return false;
+    const isFirst = !this.#seeded.has(part.copy);
+    this.#seeded.add(part.copy);
+    return isFirst;
+  }
+
+  /** Each feed measures for itself, which takes a while. */
+  #hasMeasured(peer: SimPeer, id: VolumeId, copy: string): boolean {
+    const { view } = peer.state.fold;
+    const owned = mirroredIn(view.apps).find(({ volume }) => volume.id === id);
+    if (owned === undefined || !needsSize(view, peerStatusesIn(peer.state), owned)) return false;
+    const [key, { now }] = [`${peer.name} ${peer.run} ${copy}`, this.#sim.clock];
+    const at = this.#measuredAt.get(key) ?? now + MEASURE_MS;
+    this.#measuredAt.set(key, at);
+    return now >= at;
   }
 
   #own(peer: SimPeer): readonly OwnedVolume[] {

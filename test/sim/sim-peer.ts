@@ -452,7 +452,8 @@ export class SimPeer implements Endpoint {
     return this.#trouble?.run === this.#run ? this.#trouble.kind : null;
   }
 
-  setDisk(kind: DiskTrouble | null, freeMiB = 9_000): void {
+  /** By default the disk is over half full, so no host has room for all that another one holds. */
+  setDisk(kind: DiskTrouble | null, freeMiB = 4_000): void {
     if (!this.isRunning()) return;
     this.#trouble = kind && { kind, run: this.#run };
     const disk = { freeMiB, totalMiB: 9_000, ...(kind && { trouble: kind, isStalled: kind === 'hung' }) };

@@ -10,7 +10,7 @@ import {
   volumesById,
   withSeeds,
 } from '../../../src/data/live-copies/held-mirrors.ts';
-import { tiedUsers, whyNotRunOn } from '../../../src/data/live-copies/mirror-hosts.ts';
+import { needsSize, tiedUsers, whyNotRunOn } from '../../../src/data/live-copies/mirror-hosts.ts';
 import { mirroredIn, REST_MS } from '../../../src/data/live-copies/plan-feeds.ts';
 import type { WantedSlot } from '../../../src/dynos/placement/types.ts';
 import { knownSlots } from '../../../src/dynos/placement/wanted.ts';
@@ -22,7 +22,6 @@ import type { MirrorKeepers } from './mirror-keepers.ts';
 import type { Feeds, FeedsParts } from './feeds.ts';
 import type { HeldCopy } from '../../../src/data/volumes/plan-volumes.ts';
 import { slotOn } from '../../../src/dynos/placement/slot-on.ts';
-import { isAway } from '../../../src/ledger/volumes/home-of.ts';
 import { stackImagesOf } from '../../../src/ledger/cluster/stack-image.ts';
 
 /** An interrupted move can resume for this long. */
@@ -155,11 +154,13 @@ export class MirrorUpkeep {
         ...this.#keepers.factOf(held.volume),
         ...(held.lacksRoom === true && { lacksRoom: true }),
       };
-    for (const { volume } of mirroredIn(localPeer.view().apps)) {
+    const peers = localPeer.peers();
+    for (const owned of mirroredIn(localPeer.view().apps)) {
+      const { volume } = owned;
       const copy = mirrorOf(volume)?.copy;
       const feed = this.#feeds.find(copy);
       if (copy === undefined || feed === undefined) continue;
-      if (isAway(localPeer.view(), volume)) void feed.measureNeed();
+      if (needsSize(localPeer.view(), peers, owned)) void feed.measureNeed();
       const verification = engine.verifierOf(copy)?.fact;
       facts[volume.id] = { copy, ...feed.fact, ...(verification && { verification }) };
     }

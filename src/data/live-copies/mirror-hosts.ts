@@ -13,6 +13,7 @@ import type { View } from '../../ledger/view.ts';
 import { failsOver, mirrorOf, writerOf } from '../../ledger/volumes/holders.ts';
 import { sharesFrom, usersOf } from '../../ledger/volumes/shares.ts';
 import { tiedVolumes, type OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
+import { isAway } from '../../ledger/volumes/home-of.ts';
 import { diskTrouble } from '../../lib/limits/disk-need.ts';
 import { runsStack } from '../../stacks.ts';
 import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
@@ -96,16 +97,34 @@ export function drainTarget(view: View, peers: Peers, owned: OwnedVolume): PeerI
   return areCurrent && hasRoomFor(peers, owned, peer) && why === null ? peer : null;
 }
 
-/** Whether Kith may send the volume to this host without being asked. A host without its mirror needs room for one. */
+/** Whether Kith may send the volume to this host without being asked. */
 export function hasRoomFor(peers: Peers, owned: Pick<OwnedVolume, 'volume'>, peer: PeerId): boolean {
+  return roomFor(peers, owned, peer) === 'enough';
+}
+
+/**
+ * A host without the mirror needs room for all of it. The chosen holder needs only its reserve, which it guards itself:
+ * each new feed measures anew, and that must not undo the choice.
+ */
+export function roomFor(
+  peers: Peers,
+  owned: Pick<OwnedVolume, 'volume'>,
+  peer: PeerId,
+): 'enough' | 'too little' | 'unmeasured' {
   const { volume } = owned;
   const host = liveFacts(peers, peer);
+  if (hasRefused(host, owned) || !keepsReserve(host?.disk)) return 'too little';
+  if (mirrorOf(volume)?.peer === peer || host?.mirrors?.[volume.id] !== undefined) return 'enough';
   const { mirrors, disk } = liveFacts(peers, writerOf(volume)) ?? {};
   const fed = mirrors?.[volume.id];
-  // A writer with a mirror measures a volume that is away. Until then, it may be all that its disk holds.
-  const bytes = fed?.neededBytes ?? (fed && disk && usedOnVolumesDisk(disk));
-  const hasMirror = host?.mirrors?.[volume.id] !== undefined;
-  return !hasRefused(host, owned) && keepsReserve(host?.disk, hasMirror ? 0 : bytes);
+  if (fed?.neededBytes !== undefined) return keepsReserve(host?.disk, fed.neededBytes) ? 'enough' : 'too little';
+  // Room for the writer's whole disk saves the wait for the size. Less room proves nothing.
+  return keepsReserve(host?.disk, fed && disk && usedOnVolumesDisk(disk)) ? 'enough' : 'unmeasured';
+}
+
+/** Whether the writer must measure the volume, because its mirror may have to go to another host. */
+export function needsSize(view: View, peers: Peers, owned: OwnedVolume): boolean {
+  return isAway(view, owned.volume) || peers.some(({ facts }) => hasRefused(facts, owned));
 }
 
 /** The host on which a backup reads the files. A mirror must first take one more round, which needs room. */

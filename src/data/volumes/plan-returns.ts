@@ -22,6 +22,7 @@ import type { Home } from '../../ledger/volumes/home-types.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { haveUpgraded } from '../../upgraded.ts';
+import { roomFor } from '../live-copies/mirror-hosts.ts';
 import { RETURN_WAIT, returnWaitMs, whyAway, whyHomeUnfit, type HomeSight } from './why-away.ts';
 
 /** Longer than the longest wait, or waiting would clear the count. */
@@ -70,14 +71,20 @@ export function planReturns(
     if (writerOf(volume) !== self) continue;
     const record = dueRecord(sight, owned, now.wall);
     if (record !== null) records.push(record);
-    if (!isAway(view, volume) || whyHomeUnfit(view, peers, owned) !== null) continue;
+    if (!isAway(view, volume)) continue;
     const to = homeOf(view, volume);
+    const known = before.get(volume.id);
+    if (whyHomeUnfit(view, peers, owned) !== null) {
+      // A copy that has taken the home's reserve moves on. That frees the room, and would bring it back every minute.
+      if (known?.hadCopy === true && record === null && roomFor(peers, owned, to) === 'too little')
+        records.push(failureRecord(owned, to, now.wall));
+      continue;
+    }
     const under = [
       stayOf(volume),
       volume.home?.by,
       peers.find(({ peer }) => peer === to)?.facts?.incarnation,
     ].join();
-    const known = before.get(volume.id);
     const since = known?.under === under ? known.since : now.mono;
     const holder = (volume.roles?.follower ?? mirrorOf(volume))?.peer;
     const hadCopy = holder === to || (known?.under === under && known.hadCopy);

@@ -12,7 +12,7 @@ import { homeOf } from '../../ledger/volumes/home-of.ts';
 import { tiedVolumes, type OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import {
-  hasRoomFor,
+  roomFor,
   tiedUsers,
   whyNotMirrorOn,
   whyNotRunOn,
@@ -58,7 +58,9 @@ export function whyHomeUnfit(view: View, peers: Peers, owned: OwnedVolume): stri
   const { closing, disk } = peers.find(({ peer }) => peer === home)?.facts ?? {};
   if (closing !== undefined) return `the agent on ${named(view, home)} is stopping`;
   if (disk?.isStalled === true) return `${named(view, home)} has a disk that does not answer`;
-  return hasRoomFor(peers, owned, home) ? null : `${named(view, home)} lacks disk space`;
+  const room = roomFor(peers, owned, home);
+  if (room === 'unmeasured') return 'it is still being measured';
+  return room === 'enough' ? null : `${named(view, home)} lacks disk space`;
 }
 
 /** The apps that a return interrupts. */

@@ -17,7 +17,7 @@ export type MirrorFact = {
   readonly isAhead?: boolean;
   /** From the holder: the last round did not fit. */
   readonly lacksRoom?: boolean;
-  /** From the writer, after such a round or away from home: the size of all volumes in the feed. */
+  /** From the writer, while a host lacks room or the volume is away from home: the size of all volumes in the feed. */
   readonly neededBytes?: number;
   /** From the writer. */
   readonly verification?: VerificationFact;

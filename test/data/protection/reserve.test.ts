@@ -11,6 +11,7 @@ import {
   drainTarget,
   hasRoomFor,
   mirrorHosts,
+  needsSize,
 } from '../../../src/data/live-copies/mirror-hosts.ts';
 import type { MirrorFact } from '../../../src/lib/reports/mirror.ts';
 import { Scene } from './scene.ts';
@@ -63,6 +64,13 @@ test('a host without a copy needs room for the whole volume', () => {
   report(2, 9_000);
   const [, peers, owned] = seen();
   expect([1, 2].map((host) => hasRoomFor(peers, owned, scene.id(host)))).toEqual([true, false]);
+});
+
+test('the writer measures a volume that another host has refused, also after its copy has moved on', () => {
+  const { report, seen } = copied();
+  expect(needsSize(...seen())).toBe(false);
+  report(2, 3_000, { lacksRoom: true });
+  expect(needsSize(...seen())).toBe(true);
 });
 
 test('a backup reads the volume itself while its copy lacks room', () => {
