@@ -5,7 +5,7 @@ export default defineCommand({
   ofApp: true,
   flags: WAIT_FLAG,
   details:
-    "Orders a certificate for each of the app's domains and renews it before it expires. Skips domains for which you added your own certificate.",
+    "Orders a certificate for each of the app's domains and renews it before it expires. A certificate that you added stays in use until 30 days before it expires.",
   async run(context) {
     const { api, screen, flags, world } = context;
     const appPath = await context.appPath();

@@ -70,6 +70,8 @@ function Certificate({
   certificates,
 }: Known & { readonly domain: DomainResource; readonly https: HttpsResource }): VNode {
   const { hostname, acm_status: status } = domain;
+  if (status === 'cert issued' && domain.acm_status_reason !== null)
+    return <Prose text={domain.acm_status_reason} />;
   if (status !== null)
     return (
       <>

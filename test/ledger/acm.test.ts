@@ -2,6 +2,9 @@ import { expect, test } from 'vitest';
 import type { CertId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { certificateDuties, findWanted } from '../../src/ledger/domains/certificate-duties.ts';
+import { orderDueAt } from '../../src/api/certificates/acm.ts';
+import { domainResources } from '../../src/api/routing/domain.ts';
+import { expiryProblems } from '../../src/monitoring/problems/checks/names.ts';
 import { issue, setAcme } from './acm-history.ts';
 import { appId, clusterWithApp, sealed, sync } from './builders.ts';
 import type { TestPeer } from './builders.ts';
@@ -61,16 +64,18 @@ test('automatic certificates require an ACME account', () => {
   expect(peer?.app().acm.on).toBe(true);
 });
 
-test('each hostname has a permanent duty, except wildcards and those with an uploaded certificate', () => {
+test('each hostname has a permanent duty, except wildcards without a hook', () => {
   const peer = ordering();
   peer.run(addDomain('*.example.com', 'wild'));
   expect(dutiesOf(peer)).toEqual([expect.stringMatching(/^certificate\/www\.example\.com\/.+$/)]);
   peer.run(issue(OF, 'first'));
   expect(dutiesOf(peer)).toHaveLength(1);
+  const before = dutiesOf(peer);
   peer.run(upload('*.example.com'));
-  expect(dutiesOf(peer)).toEqual([]);
+  expect(certificateDuties(peer.view)).toMatchObject([{ format: 24 }]);
+  expect(dutiesOf(peer)).not.toEqual(before);
   peer.run({ type: 'cert.remove', app: APP, cert: UPLOADED });
-  expect(dutiesOf(peer)).toHaveLength(1);
+  expect(dutiesOf(peer)).toEqual(before);
   peer.run(turn(false));
   expect(dutiesOf(peer)).toEqual([]);
 });
@@ -142,8 +147,8 @@ test('an automatic certificate is removed with its domain, or replaced by an upl
   peer.run(issue(OF, 'ordered'));
   peer.run(upload('other.example.com'));
   expect(certsOf(peer)).toHaveLength(2);
-  peer.run(upload(WWW));
-  expect(certsOf(peer).map(({ chain }) => chain)).toEqual(['theirs']);
+  peer.run({ ...upload(WWW), chain: 'newer' } as Command);
+  expect(certsOf(peer).map(({ chain }) => chain)).toEqual(['newer']);
   peer.run({ type: 'cert.remove', app: APP, cert: UPLOADED });
   peer.run(issue(OF, 'again'));
   peer.run({ type: 'domain.remove', app: APP, hostname: WWW });
@@ -173,4 +178,53 @@ test('an automatic certificate cannot be removed directly, and stays automatic w
   expect(certsOf(peer)).toMatchObject([{ displayName: 'Shop', acm: OF.domain }]);
   peer.run({ ...named, chain: 'theirs' });
   expect(certsOf(peer)).toMatchObject([{ chain: 'theirs', acm: null }]);
+});
+
+const DAY = 24 * 3_600_000;
+
+function lasting(command: Command, fromDay: number, toDay: number): Command {
+  if (!('facts' in command)) throw new Error('no certificate');
+  return { ...command, facts: { ...command.facts, startsAt: fromDay * DAY, expiresAt: toDay * DAY } };
+}
+
+const shownAt = (peer: TestPeer, day: number) =>
+  domainResources(peer.app(), 'http://blog.localhost/', day * DAY, peer.view).at(-1);
+const expiriesAt = (peer: TestPeer, day: number) => [...expiryProblems(peer.view, day * DAY)];
+
+test.each([WWW, '*.example.com'])('an upload for %s serves until its successor is due and issued', (name) => {
+  const peer = ordering();
+  const uploaded = lasting(upload(name), 0, 365);
+  peer.run(uploaded);
+  peer.run({ type: 'domain.update', app: APP, hostname: WWW, cert: UPLOADED });
+  expect(orderDueAt(findWanted(peer.view, certificateDuties(peer.view)[0]!)!)).toBe(335 * DAY);
+  expect(shownAt(peer, 334)).toMatchObject({
+    acm_status: 'cert issued',
+    acm_status_reason: expect.stringMatching(/"heron-1" is in use.*orders an automatic one at 1970-12-02/),
+  });
+  expect(shownAt(peer, 335)?.acm_status).toBe('pending');
+  peer.run(fail('no such name'));
+  expect(shownAt(peer, 350)).toMatchObject({ acm_status: 'failing', sni_endpoint: { id: UPLOADED } });
+  expect(expiriesAt(peer, 350)).toMatchObject([{ hint: expect.stringContaining('kith certs:auto') }]);
+
+  peer.run(lasting(issue(OF, 'first'), 350, 440));
+  peer.run({ ...uploaded, displayName: 'old' } as Command);
+  expect(shownAt(peer, 351)).toMatchObject({ acm_status_reason: null, sni_endpoint: { name: 'otter-2' } });
+  expect(expiriesAt(peer, 366)).toEqual([]);
+  peer.run(turn(false));
+  expect(expiriesAt(peer, 366)).toHaveLength(1);
+});
+
+test('an upload still expires while one of its domains has no successor', () => {
+  const peer = ordering();
+  peer.run(addDomain('*.example.com', 'wild'));
+  peer.run(lasting(upload('*.example.com'), 0, 365));
+  peer.run(lasting(issue(OF, 'first'), 340, 430));
+  expect(expiriesAt(peer, 350)).toMatchObject([{ hint: expect.stringMatching(/^Replace it/) }]);
+});
+
+test('an order that ends after a new upload does not take over', () => {
+  const peer = ordering();
+  peer.run(lasting(upload(WWW), 0, 365));
+  peer.run(lasting(issue(OF, 'late'), 0, 90));
+  expect(shownAt(peer, 1)?.acm_status_reason).toContain('"heron-1" is in use');
 });

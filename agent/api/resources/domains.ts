@@ -73,7 +73,7 @@ async function remove(request: ApiRequest): Promise<Reply<DomainResource>> {
 
 function domainsOf(request: ApiRequest): readonly DomainResource[] {
   const app = request.app();
-  return domainResources(app, request.api.webUrl(app), request.view());
+  return domainResources(app, request.api.webUrl(app), Date.now(), request.view());
 }
 
 /** Presents only the wanted domain, because an app may have thousands. */
@@ -82,5 +82,6 @@ function mustFind(request: ApiRequest, idOrHostname: string): DomainResource {
   const wanted = idOrHostname.toLowerCase();
   const found = app.domains.get(wanted) ?? app.domains.values().find(({ domain }) => domain === wanted);
   const custom = found === undefined ? [] : [found];
-  return mustFindDomain(domainResources(app, request.api.webUrl(app), request.view(), custom), idOrHostname);
+  const domains = domainResources(app, request.api.webUrl(app), Date.now(), request.view(), custom);
+  return mustFindDomain(domains, idOrHostname);
 }

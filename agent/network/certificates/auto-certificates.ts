@@ -5,7 +5,7 @@
  *    Each hostname becomes a permanent duty (`src/ledger/domains/certificate-duties.ts`). The duty's key includes the
  *    request, so a new request starts a new duty immediately.
  * 2. The assigned peer waits here until an order is due (`src/api/certificates/acm.ts`): immediately, or after two thirds of the
- *    current certificate's lifetime.
+ *    current certificate's lifetime. An uploaded certificate is due at most 30 days before it expires.
  * 3. `agent/network/certificates/order-certificate.ts` places the order. An `acme.challenge` adds the challenge to every peer's
  *    route table, and `src/network/routing/answer-challenge.ts` serves it in front of the app.
  *    `agent/network/certificates/await-challenge.ts` checks every live router before validation starts.

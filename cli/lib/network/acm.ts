@@ -43,9 +43,9 @@ export function printAcm(screen: Screen, domains: readonly DomainResource[], now
     return screen.hint('No custom domains yet. Add one with `kith domains:add HOSTNAME -a APP`.');
   screen.table(
     ['DOMAIN', 'STATUS', 'SINCE'],
-    domains.map(({ hostname, acm_status: status, updated_at: at }) => [
+    domains.map(({ hostname, acm_status: status, acm_status_reason: reason, updated_at: at }) => [
       hostname,
-      status === null ? '' : WORDS[status],
+      status === 'cert issued' && reason !== null ? 'Your upload is in use' : status === null ? '' : WORDS[status],
       formatAgo(now - Date.parse(at)),
     ]),
   );

@@ -1,15 +1,17 @@
 import type { BackOff } from '../../back-off.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { digest } from '../../ledger/codec.ts';
+import { uploadInUse } from '../../ledger/domains/cert-in-use.ts';
 import type { Cert } from '../../ledger/domains/cert-types.ts';
 import {
+  lacksHook,
   orderedFor,
-  whyNotOrdered,
   type WantedCertificate,
 } from '../../ledger/domains/certificate-duties.ts';
 import type { Domain } from '../../ledger/domains/domain-types.ts';
 import { wildcardFailure } from '../../ledger/https/https-duties.ts';
 import type { Https } from '../../ledger/https/https-types.ts';
+import { isoTime } from '../time.ts';
 import type { View } from '../../ledger/view.ts';
 import { needsNewOrder } from '../../ledger/authorities/authority-duties.ts';
 
@@ -20,16 +22,34 @@ export type AcmStanding = { readonly status: AcmStatus | null; readonly reason: 
 const NO_WILDCARD =
   'A wildcard domain requires DNS verification. An admin can set it up: kith certs:dns:set ZONES';
 
-/** The certificate status of a custom domain. The status is null if the app has automatic certificates disabled. */
+/**
+ * The certificate status of a custom domain. The status is null if the app has automatic certificates disabled.
+ * `cert issued` has a reason only while an uploaded certificate is in use.
+ * @param now wall ms
+ * @param refusal why the app may not order this name
+ */
 export function acmStanding(
   app: App,
-  domain: Pick<Domain, 'hostname' | 'domain'>,
-  hook: Https['hook'] = null,
+  domain: Pick<Domain, 'hostname' | 'domain' | 'cert'>,
+  hook: Https['hook'],
+  now: number,
+  refusal: string | null = null,
 ): AcmStanding {
   if (!app.acm.on) return { status: null, reason: null };
-  const why = whyNotOrdered(app, domain, hook);
-  if (why === 'uploaded') return { status: 'cert issued', reason: null };
-  if (why === 'wildcard') return { status: 'failed', reason: NO_WILDCARD };
+  const obstacle = refusal ?? (lacksHook(domain, hook) ? NO_WILDCARD : null);
+  const order = orderStanding(app, domain, obstacle);
+  const upload = uploadInUse(app, domain);
+  if (upload === null) return order;
+  const inUse = `Your uploaded certificate "${upload.name}" is in use, with the expiry date ${isoTime(upload.facts.expiresAt)}`;
+  const dueAt = uploadDueAt(upload);
+  if (now >= dueAt || orderedFor(app, domain) !== null)
+    return { ...order, reason: order.reason === null ? inUse : `${inUse}. ${order.reason}` };
+  const next = obstacle === null ? `Kith orders an automatic one at ${isoTime(dueAt)}` : `Kith cannot replace it. ${obstacle}`;
+  return { status: 'cert issued', reason: `${inUse}. ${next}` };
+}
+
+function orderStanding(app: App, domain: Pick<Domain, 'domain'>, obstacle: string | null): AcmStanding {
+  if (obstacle !== null) return { status: 'failed', reason: obstacle };
   const going = app.acm.domains.get(domain.domain);
   if (going?.failure != null) return { status: going.failure.status, reason: going.failure.reason };
   if (orderedFor(app, domain) !== null) return { status: 'cert issued', reason: null };
@@ -45,6 +65,7 @@ export function acmChangedAt(app: App, domain: Pick<Domain, 'domain' | 'createdA
 /** Renew after two thirds of the lifetime, as CAs recommend, less a jitter of up to a twentieth of the lifetime. */
 const RENEWED_AFTER = 2 / 3;
 const JITTER = 1 / 20;
+const UPLOAD_LEAD_MS_MAX = 30 * 24 * 3_600_000;
 
 /**
  * When the next order is due, in wall-clock ms. Jitter spreads out the renewals of certificates ordered together. It is
@@ -57,7 +78,14 @@ export function orderDueAt({
   isStolen = false,
 }: Pick<WantedCertificate, 'app' | 'domain' | 'cert' | 'isStolen'>): number {
   const notBefore = app.acm.domains.get(domain.domain)?.failure?.notBefore ?? 0;
-  return cert === null || isStolen ? notBefore : Math.max(notBefore, renewalDueAt(cert));
+  if (cert !== null) return isStolen ? notBefore : Math.max(notBefore, renewalDueAt(cert));
+  const upload = uploadInUse(app, domain);
+  return upload === null ? notBefore : Math.max(notBefore, uploadDueAt(upload));
+}
+
+/** A bought certificate serves for most of its time, and a failing order still leaves weeks to react. */
+function uploadDueAt({ facts: { startsAt, expiresAt } }: Cert): number {
+  return expiresAt - Math.min(UPLOAD_LEAD_MS_MAX, (expiresAt - startsAt) * (1 - RENEWED_AFTER));
 }
 
 /** When the next order for the cluster domain is due, in wall-clock ms. */

@@ -7,7 +7,6 @@ import { acmChangedAt, acmStanding, type AcmStanding, type AcmStatus } from '../
 import { appRef, type AppRef } from '../app.ts';
 import { uuidOf } from '../ids.ts';
 import { isoTime } from '../time.ts';
-import { uploadedFor } from '../../ledger/domains/certificate-duties.ts';
 
 export type DomainResource = {
   readonly id: string;
@@ -20,6 +19,7 @@ export type DomainResource = {
   /** The assigned certificate. If null, any matching certificate of the app is used. */
   readonly sni_endpoint: { readonly id: string; readonly name: string } | null;
   readonly acm_status: AcmStatus | null;
+  /** Why an order fails, or which uploaded certificate is in use. */
   readonly acm_status_reason: string | null;
   readonly created_at: string;
   readonly updated_at: string;
@@ -29,6 +29,7 @@ export type DomainResource = {
 export function domainResources(
   app: App,
   webUrl: string,
+  now: number,
   view: View | null = null,
   custom: Iterable<Domain> = app.domains.values(),
 ): readonly DomainResource[] {
@@ -38,8 +39,9 @@ export function domainResources(
     { hostname: ownName, domain: uuidOf('domain', app.id), createdAt: app.createdAt, cert: null },
     null,
     view,
+    now,
   );
-  return [own, ...[...custom].map((each) => domain(app, each, ownName, view))];
+  return [own, ...[...custom].map((each) => domain(app, each, ownName, view, now))];
 }
 
 export function mustFindDomain(domains: readonly DomainResource[], idOrHostname: string): DomainResource {
@@ -49,10 +51,10 @@ export function mustFindDomain(domains: readonly DomainResource[], idOrHostname:
   throw notFound('domain', `Couldn't find the domain "${idOrHostname}".`);
 }
 
-function domain(app: App, each: Domain, cname: string | null, view: View | null): DomainResource {
+function domain(app: App, each: Domain, cname: string | null, view: View | null, now: number): DomainResource {
   const { hostname, domain: id, createdAt, cert } = each;
   const endpoint = cert === null ? undefined : app.certs.get(cert);
-  const { status, reason } = cname === null ? { status: null, reason: null } : standing(app, each, view);
+  const { status, reason } = cname === null ? { status: null, reason: null } : standing(app, each, view, now);
   return {
     id,
     app: appRef(app),
@@ -68,13 +70,10 @@ function domain(app: App, each: Domain, cname: string | null, view: View | null)
   };
 }
 
-function standing(app: App, each: Domain, view: View | null): AcmStanding {
-  const isOrdered = view !== null && app.acm.on && uploadedFor(app, each) === null;
-  const refusal = isOrdered ? hookRefusal(view, app, each) : null;
-  if (refusal === null) return acmStanding(app, each, view?.https.hook);
-  const command = `kith zones:add ${refusal.zone} --user ${app.owner}`;
-  return {
-    status: 'failed',
-    reason: `The name is reserved: ${refusal.reason}. An admin can allow it: ${command}`,
-  };
+function standing(app: App, each: Domain, view: View | null, now: number): AcmStanding {
+  const refusal = view !== null && app.acm.on ? hookRefusal(view, app, each) : null;
+  const why =
+    refusal &&
+    `The name is reserved: ${refusal.reason}. An admin can allow it: kith zones:add ${refusal.zone} --user ${app.owner}`;
+  return acmStanding(app, each, view?.https.hook ?? null, now, why);
 }

@@ -1,10 +1,11 @@
-import { coversName } from '../../lib/names/covers-name.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
+import { FORMAT_WITH_SAFE_DEFAULTS } from '../format.ts';
 import { hookFor } from '../https/cluster-domain.ts';
 import type { Https } from '../https/https-types.ts';
 import type { View } from '../view.ts';
 import type { Acme } from './acm-types.ts';
+import { coversDomain, uploadInUse } from './cert-in-use.ts';
 import type { Cert } from './cert-types.ts';
 import type { Domain } from './domain-types.ts';
 import { valuesWhere } from '../../lib/collections/from-values.ts';
@@ -18,7 +19,7 @@ const appsWithAcm = valuesWhere((app: App) => !app.destroyed && app.acm.on);
 
 /**
  * One permanent duty per hostname that needs an automatic certificate; its worker waits until an order is due. The key
- * includes the latest `acm.set`, `acme.set` and `acme.dns` ops, so a new one restarts the duty.
+ * includes the latest `acm.set`, `acme.set` and `acme.dns` ops and the upload in use, so a new one restarts the duty.
  */
 export function certificateDuties(view: View): readonly Duty[] {
   const { acme } = view;
@@ -26,13 +27,13 @@ export function certificateDuties(view: View): readonly Duty[] {
   return appsWithAcm(view.apps).flatMap((app) => {
     return [...app.domains.values()]
       .filter((domain) => isOrdered(view, app, domain))
-      .map(({ hostname }): Duty => {
-        const hook = hookFor(view.https.hook, hostname);
-        return {
-          kind: 'certificate',
-          key: keyOf(hostname, acme, app, hook),
-          ...(hook === null ? {} : { format: 4 }),
-        };
+      .map((domain): Duty => {
+        const hook = hookFor(view.https.hook, domain.hostname);
+        const duty = { kind: 'certificate', key: keyOf(domain, acme, app, hook) } as const;
+        // An older agent orders nothing for a name that an upload covers.
+        if (app.certs.values().some((cert) => cert.acm === null && coversDomain(cert, domain.hostname)))
+          return { ...duty, format: FORMAT_WITH_SAFE_DEFAULTS };
+        return hook === null ? duty : { ...duty, format: 4 };
       });
   });
 }
@@ -41,32 +42,19 @@ export function certificateDuties(view: View): readonly Duty[] {
 export function isOrdered(view: View, app: App, domain: Domain): boolean {
   return (
     view.domains.get(domain.hostname) === app.id &&
-    whyNotOrdered(app, domain, view.https.hook) === null &&
+    !lacksHook(domain, view.https.hook) &&
     hookRefusal(view, app, domain) === null
   );
 }
 
-function keyOf(hostname: string, acme: Acme, app: App, hook: Https['hook']): string {
+function keyOf(domain: Domain, acme: Acme, app: App, hook: Https['hook']): string {
   const marks = [acme.by, app.acm.ask ?? '', hook?.by ?? ''].map((mark) => mark.slice(0, MARK_LENGTH));
-  return `${KEY}${hostname}/${marks.join('')}`;
+  return `${KEY}${domain.hostname}/${marks.join('')}${uploadInUse(app, domain)?.facts.expiresAt ?? ''}`;
 }
 
-/** Why a domain is excluded from the app's automatic certificates, or null if it is not. */
-export function whyNotOrdered(
-  app: App,
-  domain: Pick<Domain, 'hostname'>,
-  hook: Https['hook'],
-): 'uploaded' | 'wildcard' | null {
-  if (uploadedFor(app, domain) !== null) return 'uploaded';
-  // Wildcards require a DNS challenge.
-  return domain.hostname.startsWith('*.') && hookFor(hook, domain.hostname) === null ? 'wildcard' : null;
-}
-
-/** An uploaded certificate that covers this domain. */
-export function uploadedFor(app: App, { hostname }: Pick<Domain, 'hostname'>): Cert | null {
-  const isFit = ({ acm, facts }: Cert): boolean =>
-    acm === null && facts.names.some((name) => coversName(name, hostname));
-  return [...app.certs.values()].find(isFit) ?? null;
+/** A wildcard domain requires a DNS challenge. */
+export function lacksHook({ hostname }: Pick<Domain, 'hostname'>, hook: Https['hook']): boolean {
+  return hostname.startsWith('*.') && hookFor(hook, hostname) === null;
 }
 
 /** The certificate that was ordered for a domain. */
@@ -95,8 +83,8 @@ export function findWanted(view: View, { key }: Duty): WantedCertificate | null 
   const domain = app?.domains.get(hostname);
   if (acme === null || app === undefined || domain === undefined) return null;
   const hook = hookFor(view.https.hook, hostname);
-  if (!app.acm.on || app.destroyed || key !== keyOf(hostname, acme, app, hook)) return null;
-  if (whyNotOrdered(app, domain, hook) !== null || hookRefusal(view, app, domain) !== null) return null;
+  if (!app.acm.on || app.destroyed || key !== keyOf(domain, acme, app, hook)) return null;
+  if (lacksHook(domain, hook) || hookRefusal(view, app, domain) !== null) return null;
   const cert = orderedFor(app, domain);
   return { acme, app, domain, hook, cert, isStolen: needsNewOrder(view, cert) };
 }

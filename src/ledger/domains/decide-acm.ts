@@ -8,6 +8,7 @@ import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { CHALLENGES_MAX } from './acm-bodies.ts';
 import type { AcmFailure, AcmeChallenge } from './acm-types.ts';
+import { uploadInUse } from './cert-in-use.ts';
 import { removeCertDraft, setCertDraft } from './decide-cert.ts';
 
 export function setAcme({ state }: Fold, command: CommandOf<'acme.set'>): readonly OpDraft[] {
@@ -71,9 +72,23 @@ export function issueCert(fold: Fold, command: CommandOf<'acm.issue'>): readonly
   const hasFailed = app.acm.domains.get(domain)?.failure != null;
   return [
     setCertDraft(state, app, { ...fields, displayName, acm: domain }),
+    ...takeOverDrafts(state, app, command),
     ...(hasFailed ? [failureDraft(state, app, domain, null)] : []),
     ...closeChallenges(state, app, domain, over),
   ];
+}
+
+/** Routers prefer the assigned certificate, which may be the upload. One that a user has just renewed stays in use. */
+function takeOverDrafts(
+  state: AppState,
+  app: App,
+  { domain, cert, facts }: CommandOf<'acm.issue'>,
+): readonly OpDraft[] {
+  const found = app.domains.values().find((each) => each.domain === domain);
+  const upload = found === undefined ? null : uploadInUse(app, found);
+  if (upload === null || upload.facts.expiresAt >= facts.expiresAt) return [];
+  const parents = headsOf(state.certs.ofDomains.get(domain));
+  return [{ parents, body: { kind: 'domain.update', app: app.id, domain, cert } }];
 }
 
 /** Rejects late results that arrive after the domain was removed or automatic certificates were disabled. */

@@ -22,9 +22,10 @@ export function setCert(fold: Fold, command: CommandOf<'cert.set'>): readonly Op
   // An automatic certificate stays automatic if only its metadata changes.
   const ordered =
     known !== null && known.acm !== null && known.chain === command.chain ? { acm: known.acm } : {};
-  // An uploaded certificate replaces the automatic certificates whose names it covers.
+  // A new upload replaces the automatic certificates whose names it covers. A new display name does not.
   const replaced = [...app.certs.values()].filter(
     ({ id, acm, facts }) =>
+      known?.chain !== command.chain &&
       acm !== null &&
       id !== command.cert &&
       facts.names.every((name) => names.some((pattern) => coversName(pattern, name))),

@@ -80,7 +80,7 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...splitProblems(view),
     ...groupProblems(view),
     ...publishedPortProblems(view),
-    ...orderProblems(view),
+    ...orderProblems(view, now),
     ...lostDataProblems(view, statuses),
     ...uncopiedProblems(view, statuses, servers, now),
     ...unkeptProblems(view, statuses),

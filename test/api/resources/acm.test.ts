@@ -71,16 +71,16 @@ test("reports a domain's status with Heroku's values, and any failure reason", (
     of({ acm: going({ challenges, failure }) }),
     of({ certs: withCert(certOf('ordered')) }),
     of({ certs: withCert(certOf('added', null)), acm: going({ challenges: [], failure }) }),
-  ].map((each) => acmStanding(each, DOMAIN));
+  ].map((each) => acmStanding(each, DOMAIN, null, 0));
   expect(standings).toEqual([
     { status: null, reason: null },
     { status: 'pending', reason: null },
     { status: 'in-progress', reason: null },
     { status: 'failing', reason: 'refused' },
     { status: 'cert issued', reason: null },
-    { status: 'cert issued', reason: null },
+    { status: 'cert issued', reason: expect.stringContaining('uploaded certificate "otter-1" is in use') },
   ]);
-  expect(acmStanding(of({}), { ...DOMAIN, hostname: '*.example.com' })).toMatchObject({
+  expect(acmStanding(of({}), { ...DOMAIN, hostname: '*.example.com' }, null, 0)).toMatchObject({
     status: 'failed',
     reason: expect.stringContaining('wildcard'),
   });

@@ -94,7 +94,7 @@ test('lists the default domain, and uses it as the cname of custom domains', () 
       ['www.example.com', { hostname: 'www.example.com', domain: 'd1', createdAt: 0, cert: null }],
     ]),
   });
-  const domains = domainResources(blog, 'http://blog.localhost:8080/');
+  const domains = domainResources(blog, 'http://blog.localhost:8080/', 0);
   expect(domains.map(({ hostname, kind, cname }) => [hostname, kind, cname])).toEqual([
     ['blog.localhost', 'heroku', null],
     ['www.example.com', 'custom', 'blog.localhost'],

@@ -2,7 +2,11 @@ import { liveApps } from '../../../api/app.ts';
 import { acmStanding } from '../../../api/certificates/acm.ts';
 import { httpsResource } from '../../../api/certificates/https.ts';
 import type { PeerStatus } from '../../../interfaces/local-peer.ts';
-import { whyNotOrdered } from '../../../ledger/domains/certificate-duties.ts';
+import type { App } from '../../../ledger/apps/app-types.ts';
+import { certInUse, coversDomain } from '../../../ledger/domains/cert-in-use.ts';
+import type { Cert } from '../../../ledger/domains/cert-types.ts';
+import { isOrdered, lacksHook } from '../../../ledger/domains/certificate-duties.ts';
+import type { Domain } from '../../../ledger/domains/domain-types.ts';
 import { FORMAT_WITH_SAFEGUARDS } from '../../../ledger/format.ts';
 import { pairInUse } from '../../../ledger/https/cluster-domain.ts';
 import type { View } from '../../../ledger/view.ts';
@@ -23,13 +27,17 @@ const NAMES_MAX = 20;
 export function* expiryProblems(view: View, now: number): Generator<Problem> {
   const idAt = (expiresAt: number): 'certificate_expired' | 'certificate_expires' =>
     expiresAt <= now ? 'certificate_expired' : 'certificate_expires';
-  for (const { name: app, certs } of liveApps(view))
-    for (const { name, acm, facts } of certs.values()) {
+  for (const app of liveApps(view))
+    for (const cert of app.certs.values()) {
+      const { name, acm, facts } = cert;
       const { startsAt, expiresAt } = facts;
       // Automatic certificates may last only a few days, and are renewed after two thirds of their lifetime.
       const soonMs = acm === null ? EXPIRES_SOON_MS : (expiresAt - startsAt) / 6;
-      if (expiresAt <= now + soonMs)
-        yield problem(idAt(expiresAt), { app, name, isAutomatic: acm !== null, expiresAt });
+      if (expiresAt > now + soonMs) continue;
+      const waiting = acm === null ? domainsToTakeOver(view, app, cert) : null;
+      if (waiting?.length === 0) continue;
+      const given = { app: app.name, name, isAutomatic: acm !== null, expiresAt };
+      yield problem(idAt(expiresAt), { ...given, getsSuccessor: waiting !== null });
     }
   const pair = pairInUse(view.https);
   if (pair === null) return;
@@ -38,14 +46,30 @@ export function* expiryProblems(view: View, now: number): Generator<Problem> {
     yield problem(idAt(expiresAt), { ...domainOf(view), expiresAt });
 }
 
+/** The domains that still need an upload. Null unless automatic certificates can cover all names that it serves. */
+function domainsToTakeOver(view: View, app: App, upload: Cert): readonly Domain[] | null {
+  if (!app.acm.on) return null;
+  const covered = [...app.domains.values()].filter(({ hostname }) => coversDomain(upload, hostname));
+  // Routers also serve it for the app's name in the cluster domain, and for single names below a wildcard domain.
+  const servesOthers =
+    (view.https.domain !== null && coversDomain(upload, `${app.name}.${view.https.domain.name}`)) ||
+    upload.facts.names.some(
+      (name) =>
+        !app.domains.has(name) && app.domains.keys().some((each) => each.startsWith('*.') && name.endsWith(each.slice(1))),
+    );
+  if (covered.length === 0 || servesOthers) return null;
+  const waiting = covered.filter((domain) => certInUse(app, domain)?.id === upload.id);
+  return waiting.every((domain) => isOrdered(view, app, domain)) ? waiting : null;
+}
+
 /** Certificates that could not be ordered, or need replacing. */
-export function* orderProblems(view: View): Generator<Problem> {
+export function* orderProblems(view: View, now: number): Generator<Problem> {
   const { hook } = view.https;
   for (const app of liveApps(view))
     for (const each of app.domains.values()) {
-      const { status, reason } = acmStanding(app, each, hook);
+      const { status, reason } = acmStanding(app, each, hook, now);
       if (status !== 'failing' && status !== 'failed') continue;
-      const [domain, isHopeless] = [each.hostname, whyNotOrdered(app, each, hook) === 'wildcard'];
+      const [domain, isHopeless] = [each.hostname, lacksHook(each, hook)];
       yield problem('certificate_not_ordered', { app: app.name, domain, why: reason ?? '', isHopeless });
     }
   const { failure, exposed_to: exposed } = httpsResource(view);

@@ -6,7 +6,7 @@ import { listSome } from '../../../lib/text/list-some.ts';
 
 type ClusterCertificate = Given<'domain', { isPublic: boolean }>;
 type Certificate = Readonly<{ expiresAt: number }> &
-  (ClusterCertificate | Given<'app' | 'name', { isAutomatic: boolean }>);
+  (ClusterCertificate | Given<'app' | 'name', { isAutomatic: boolean; getsSuccessor?: boolean }>);
 type Order = Given<'domain' | 'why', { app?: string; isHopeless?: boolean }>;
 type ToldUrl = Given<
   'app' | 'project' | 'told' | 'best',
@@ -129,13 +129,17 @@ function expiryText(given: Certificate, stage: 'expires' | 'expired'): Descripti
       what: `The certificate for "*.${given.domain}" ${stage} at ${time}`,
       ...rotation(given.isPublic),
     };
-  const { app, name, isAutomatic } = given;
+  const { app, name, isAutomatic, getsSuccessor = false } = given;
+  const byHand = `\`kith certs:update CRT KEY --name ${name} -a ${app}\``;
+  const ofUpload = getsSuccessor
+    ? `Your upload stays in use until Kith has an automatic one: see \`kith certs:auto -a ${app}\`. Or replace it: ${byHand}`
+    : `Replace it: ${byHand}`;
   return {
     about,
     what: `The certificate "${name}" of "${app}" ${stage} at ${time}`,
     hint: isAutomatic
       ? `See why it was not renewed: \`kith certs:auto -a ${app}\``
-      : `Replace it: \`kith certs:update CRT KEY --name ${name} -a ${app}\``,
+      : ofUpload,
     remedy: { type: 'choose', app, what: 'certificate' },
   };
 }
