@@ -16,7 +16,7 @@ export default defineCommand({
       ]),
     );
     for (const { name, last_message: last } of channels) {
-      if (last?.error != null) screen.warn(`The last message to ${name} was not delivered: ${last.error}`);
+      if (last?.error != null) screen.warn(`The last message to ${name} failed: ${last.error}`);
     }
   },
 });

@@ -97,6 +97,30 @@ test.each([
   );
 });
 
+test('names a refused recipient, and repeats the mail only for one that is deferred', LONG, async () => {
+  const asked: string[] = [];
+  using server = await startMailServer({
+    authOptional: true,
+    onRcptTo: ({ address }, _, done) => {
+      const isDeferred = address.startsWith('cy@') && !asked.includes(address);
+      asked.push(address);
+      if (address.startsWith('boo@')) return done(new Error('No such user'));
+      return done(isDeferred ? Object.assign(new Error('Later'), { responseCode: 451 }) : null);
+    },
+  });
+  const url = (to: string) => `smtp://${server.host}?to=${to}&tls=off`;
+  const refusal = 'refused boo@example.com (550 No such user)';
+  expect(await tryChannel(url('ann@example.com,boo@example.com,cy@example.com'))).toContain(`${refusal}. It`);
+  expect(asked.map((each) => each.split('@')[0])).toEqual(['ann', 'boo', 'cy', 'cy']);
+  expect(server.received).toHaveLength(2);
+  expect(await tryChannel(url('boo@example.com'))).toContain(refusal);
+});
+
+test('a webhook that answers 200 and says that it failed has not got the message', LONG, async () => {
+  using hook = await startWebhook();
+  expect(await tryChannel(`http://${hook.host}/archived`)).toContain('failed: {"ok":false}');
+});
+
 test('publishes to ntfy, and tries a failing webhook from each peer', LONG, async () => {
   using hook = await startWebhook();
   await tryChannel(`ntfy+http://:tk_1@${hook.host}/home`);

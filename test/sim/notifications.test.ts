@@ -161,7 +161,7 @@ test('gives up on a dead receiver, and tells doctor', () => {
   sender.dispatch({ tag: 'resources', disk: { freeMiB: 100, totalMiB: 9_000 }, memoryUsedMiB: 1 });
   stage.run(240 * MINUTE);
   expect(phone.attempts).toBe(ATTEMPTS_MAX);
-  expect(channelProblems(sender.state.fold.view)).toHaveLength(1);
+  expect(channelProblems(sender.state.fold.view, false)).toHaveLength(1);
 });
 
 test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(

@@ -139,6 +139,7 @@ async function doctor(request: ApiRequest): Promise<Reply<DoctorResource>> {
     lookAtSilentHosts(request),
     api.appAges?.fresh(),
   ]);
-  const sight = { ...ownSight(api, errorRates, Date.now()), programs: programSight(api), looks, ages };
+  const showsRecipients = request.caller.role === 'admin' && request.caller.scopes.includes('global');
+  const sight = { ...ownSight(api, errorRates, Date.now()), programs: programSight(api), looks, ages, showsRecipients };
   return ok(doctorResource(sight, examinations, networks, spread, steps.upgrade_steps));
 }

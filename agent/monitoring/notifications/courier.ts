@@ -8,21 +8,22 @@ import type { Mesh } from '../../../src/interfaces/mesh.ts';
 import type { Notifications } from '../../../src/interfaces/notifications.ts';
 import { CHANNEL_URL_KEY, parseChannelUrl } from '../../../src/lib/names/channel-url.ts';
 import { sendersAmong } from '../../../src/monitoring/notifications/senders.ts';
-import { DELIVERY_MS_MAX } from '../../../src/monitoring/notifications/step-notifier.ts';
+import { DELIVERY_MS_MAX, failureText, type Failure } from '../../../src/monitoring/notifications/step-notifier.ts';
 import { plainLine } from '../../../src/lib/text/plain-text.ts';
 import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
 import type { PeerService } from '../../lib/peer-service/service.ts';
 import { deliver, isForPrograms, probe } from './deliver.ts';
 import type { Message } from '../../../src/monitoring/notifications/alarm.ts';
+import { TOLD_CHARS_MAX } from '../../../src/ledger/notifications/notify-bodies.ts';
 import { allChannels } from '../../../src/ledger/notifications/all-channels.ts';
 
 const names = z.array(z.string()).exactOptional();
 
-/** The reply is the reason for a failure, or null. */
+/** A sender before format 24 lacks `readsRefusals`. It would take a refusal for a failure, and repeat the mail. */
 const notifyService: PeerService<
-  { readonly channel: string; readonly message: Message; readonly isProbe?: boolean },
-  string | null
+  { readonly channel: string; readonly message: Message; readonly isProbe?: boolean; readonly readsRefusals?: boolean },
+  Failure | null
 > = {
   name: 'notify',
   request: z.object({
@@ -38,8 +39,9 @@ const notifyService: PeerService<
       covers: names,
     }),
     isProbe: z.boolean().exactOptional(),
+    readsRefusals: z.boolean().exactOptional(),
   }),
-  reply: z.string().nullable(),
+  reply: z.union([z.string(), z.object({ refused: z.string() })]).nullable(),
 };
 
 const RELAY_MS_MAX = DELIVERY_MS_MAX + 3_000;
@@ -60,18 +62,19 @@ export class Courier implements Notifications {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    serve(parts.mesh, notifyService, ({ channel, message, isProbe }) =>
-      this.send(parts.localPeer.self, channel, message, isProbe),
-    );
+    serve(parts.mesh, notifyService, async ({ channel, message, isProbe, readsRefusals }) => {
+      const failure = await this.send(parts.localPeer.self, channel, message, isProbe);
+      return readsRefusals === true || typeof failure === 'string' ? failure : null;
+    });
   }
 
-  /** Resolves with the reason for a failure, or null. */
+  /** Resolves with null if every recipient got the message. */
   async send(
     via: PeerId,
     channel: string,
     message: Message,
     isProbe: boolean = false,
-  ): Promise<string | null> {
+  ): Promise<Failure | null> {
     const { localPeer, mesh } = this.#parts;
     const signal = AbortSignal.timeout(DELIVERY_MS_MAX);
     try {
@@ -80,7 +83,7 @@ export class Courier implements Notifications {
           mesh,
           via,
           notifyService,
-          { channel, message, isProbe },
+          { channel, message, isProbe, readsRefusals: true },
           { withinMs: RELAY_MS_MAX },
         );
       const view = localPeer.view();
@@ -89,8 +92,9 @@ export class Courier implements Notifications {
       const target = parseChannelUrl(localPeer.open('cluster', CHANNEL_URL_KEY, sealed));
       const letter = { ...message, cluster: view.clusterName, peer: peerRef(view, via).name };
       const rules = { allowed: view.allowedNetworks, trustsProxy: true };
-      await (isProbe ? probe(target, rules, signal) : deliver(target, letter, rules, signal));
-      return null;
+      if (isProbe) return await probe(target, rules, signal).then(() => null);
+      const refused = await deliver(target, letter, rules, signal);
+      return refused === null ? null : { refused: plainLine(refused, TOLD_CHARS_MAX) };
     } catch (error) {
       return signal.aborted
         ? `No answer within ${DELIVERY_MS_MAX / 1_000} seconds`
@@ -121,7 +125,8 @@ export class Courier implements Notifications {
     let first: string | null = null;
     for (const via of new Set([localPeer.self, ...sendersAmong(localPeer.peers())])) {
       const failure = await this.send(via, channel, message);
-      if (failure === null) return null;
+      // Another peer would repeat the mail for those who have it.
+      if (typeof failure !== 'string') return failure && failureText(failure);
       first ??= failure;
       if (performance.now() > deadline) break;
     }

@@ -1,28 +1,39 @@
+import type { IncomingMessage } from 'node:http';
+import { z } from 'zod';
 import { dial } from '../../../outside/dial.ts';
 import { openLink } from '../../../outside/open-link.ts';
 import { readAtMost, send } from '../../../outside/send.ts';
 import type { UrlRules } from '../../../src/lib/outside/url-rules.ts';
 import type { HttpTarget, Target } from '../../../src/lib/names/channel-url.ts';
 import type { Message } from '../../../src/monitoring/notifications/alarm.ts';
+import { unlessLate } from '../../lib/waiting/unless-late.ts';
 
 const DISCORD_URL =
   /^https:\/\/(?:\w+\.)?discord(?:app)?\.com\/api\/(?:v\d+\/)?webhooks\/\d+\/[\w-]+\/?(?:\?|$)/;
 const DISCORD_LENGTH_MAX = 2_000;
 /** Healthchecks.io says this with status 200 when it drops a request. https://healthchecks.io/docs/http_api/ */
 const IGNORED_BEAT = /^OK \((not found|rate limited)\)/;
-const BEAT_ANSWER_BYTES_MAX = 1_024;
+const ANSWER_BYTES_MAX = 1_024;
+/** A receiver that is slow with its body has accepted the message by its status. */
+const ANSWER_MS = 2_000;
+/** How Slack's API, Telegram, Uptime Kuma and others say in JSON that a request failed, whatever the status. */
+const FAILED_ANSWER = z.union([
+  z.object({ ok: z.literal(false) }),
+  z.object({ success: z.literal(false) }),
+  z.object({ errcode: z.number().refine((code) => code !== 0) }),
+]);
 
 /** A message, with the names of its cluster and of the peer that sends it. */
 export type Letter = Message & { readonly cluster: string; readonly peer: string };
 
-/** Makes one attempt. Rejects unless the receiver accepts the message. */
+/** Makes one attempt. Rejects if nobody got the message. Resolves with the recipients that did not, in words, or null. */
 export async function deliver(
   target: Target,
   letter: Letter,
   rules: UrlRules,
   signal: AbortSignal,
-): Promise<void> {
-  if (target.kind === 'heartbeat') return await beat(new URL(target.url), rules, signal);
+): Promise<string | null> {
+  if (target.kind === 'heartbeat') return await beat(new URL(target.url), rules, signal).then(() => null);
   const text = `${letter.text}\nSent by "${letter.peer}" of the cluster "${letter.cluster}"`.trim();
   if (target.kind === 'email') {
     const { sendMail } = await import('./send-mail.ts');
@@ -35,16 +46,36 @@ export async function deliver(
     body: JSON.stringify(bodyFor(target, { ...letter, text })),
     signal,
   });
-  body.destroy();
-  if (status < 200 || status >= 300) throw new Error(`The server answered with status ${status}`);
+  await acceptedAnswer('server', status, body);
+  return null;
+}
+
+/** The text of a short answer. Rejects if its status or its JSON reports a failure. */
+async function acceptedAnswer(who: string, status: number, body: IncomingMessage): Promise<string> {
+  try {
+    if (status < 200 || status >= 300) throw new Error(`The ${who} answered with status ${status}`);
+    const reading = readAtMost(body, ANSWER_BYTES_MAX).catch(() => null);
+    const answer = await unlessLate(reading, ANSWER_MS);
+    const text = Buffer.isBuffer(answer) ? answer.toString() : '';
+    if (saysFailure(text)) throw new Error(`The ${who} answered that it failed: ${text}`);
+    return text;
+  } finally {
+    body.destroy();
+  }
+}
+
+function saysFailure(text: string): boolean {
+  try {
+    return FAILED_ANSWER.safeParse(JSON.parse(text)).success;
+  } catch {
+    return false;
+  }
 }
 
 /** Uses GET, because older versions of Uptime Kuma accept nothing else. */
 async function beat(url: URL, rules: UrlRules, signal: AbortSignal): Promise<void> {
   const { status, body } = await send(url, { rules, headers: { 'Cache-Control': 'no-cache' }, signal });
-  const answer = await readAtMost(body, BEAT_ANSWER_BYTES_MAX);
-  if (status < 200 || status >= 300) throw new Error(`The monitor answered with status ${status}`);
-  const [, why] = IGNORED_BEAT.exec(answer?.toString() ?? '') ?? [];
+  const [, why] = IGNORED_BEAT.exec(await acceptedAnswer('monitor', status, body)) ?? [];
   if (why !== undefined) throw new Error(`The monitor ignored the heartbeat: ${why}`);
 }
 

@@ -1,3 +1,4 @@
+import { failureText } from '../../../src/monitoring/notifications/step-notifier.ts';
 import { z } from 'zod';
 import type { PeerId } from '../../../src/ids.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
@@ -81,7 +82,7 @@ export class HeartbeatSender implements Heartbeats {
     for (via of heartbeatRoutes(heartbeatSenders(localPeer.peers()), via)) {
       signal.throwIfAborted();
       const failure = await this.#courier.send(via, channel, BEAT);
-      error = failure === null ? null : (error ?? failure);
+      error = failure === null ? null : (error ?? failureText(failure));
       if (error === null) break;
     }
     this.#beats.set(channel, { at: Date.now(), error, via });

@@ -177,7 +177,7 @@ export class Notifier implements AsyncDisposable {
       this.#parts.log.info({ channel, subject }, send.isProbe ? 'receiver reached' : 'notification sent');
     else this.#parts.log.warn({ channel, subject, peer: send.via, reason: error }, 'notification failed');
     // Only admins may see the reason, which names the receiver.
-    if (error !== null) this.#parts.setbacks.failed({ kind: 'channel', key: channel }, '');
+    if (typeof error === 'string') this.#parts.setbacks.failed({ kind: 'channel', key: channel }, '');
     else if (!send.isProbe) this.#parts.setbacks.succeeded({ kind: 'channel', key: channel });
     this.#perform(settleSend(this.#state, send, error, performance.now()));
   }

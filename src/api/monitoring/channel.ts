@@ -1,4 +1,4 @@
-import type { Channel } from '../../ledger/notifications/notify-types.ts';
+import type { Channel, Told } from '../../ledger/notifications/notify-types.ts';
 import { describeTarget, type Target } from '../../lib/names/channel-url.ts';
 import { isoTime } from '../time.ts';
 import type { Beat } from '../../interfaces/notifications.ts';
@@ -10,7 +10,7 @@ export type ChannelResource = {
   readonly kind: Target['kind'];
   /** Holds no secrets. */
   readonly destination: string;
-  /** `error` says why the sender gave up. In the list, a heartbeat has its latest attempt here. */
+  /** `error` says why the sender gave up, or which recipients were refused. In the list, a heartbeat has its latest attempt here. */
   readonly last_message: {
     readonly title: string;
     readonly at: string;
@@ -37,7 +37,12 @@ export function channelResource(channel: Channel, target: Target, beat?: Beat): 
   };
 }
 
-export function lastMessage({ told }: Channel): ChannelResource['last_message'] {
-  const last = [...told.values()].sort((a, b) => b.at - a.at).find(({ title }) => title !== null);
-  return last?.title == null ? null : { title: last.title, at: isoTime(last.at), error: last.error };
+/** The record of the latest message. */
+export function lastTold({ told }: Channel): (Told & { readonly at: number }) | undefined {
+  return [...told.values()].sort((a, b) => b.at - a.at).find(({ title }) => title !== null);
+}
+
+export function lastMessage(channel: Channel): ChannelResource['last_message'] {
+  const last = lastTold(channel);
+  return last?.title == null ? null : { title: last.title, at: isoTime(last.at), error: last.error ?? last.refused ?? null };
 }

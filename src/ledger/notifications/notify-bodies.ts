@@ -19,6 +19,7 @@ export const notifyBodies: BodySchemas<NotifyBody> = {
       isOpen: z.boolean(),
       title: line,
       error: line,
+      refused: text(TOLD_CHARS_MAX).exactOptional(),
       occasion: name.exactOptional(),
     }),
   }),

@@ -14,6 +14,8 @@ export type Told = {
   readonly occasion?: string;
   /** Why the sender gave up. */
   readonly error: string | null;
+  /** The recipients that a mail server refused, and its answers. The others got the message. */
+  readonly refused?: string;
 };
 
 /** A destination of notifications. */

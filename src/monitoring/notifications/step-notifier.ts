@@ -48,6 +48,13 @@ export type Send = {
 };
 export type NotifierEffect = Send | { readonly tag: 'record'; readonly record: ToldRecord };
 
+/** Why nobody got a message, or which recipients of a mail did not. */
+export type Failure = string | { readonly refused: string };
+
+export function failureText(failure: Failure): string {
+  return typeof failure === 'string' ? failure : failure.refused;
+}
+
 type Retry = { readonly attempts: number; readonly at: number; readonly isProbed?: true };
 
 /** Times are in monotonic ms. */
@@ -144,13 +151,14 @@ export function stepNotifier(
   return { state: { ...state, busy, retries }, effects };
 }
 
-/** Takes the result of a delivery. `error` is null if the receiver accepted the message. */
+/** Takes the result of a delivery. A message that some recipients have got counts as told, and is not repeated. */
 export function settleSend(
   before: NotifierState,
   send: Send,
-  error: string | null,
+  failure: Failure | null,
   now: number,
 ): Step<NotifierState, NotifierEffect> {
+  const [error, refusal] = typeof failure === 'string' ? [failure, null] : [null, failure];
   const { channel } = send.record;
   const { id } = send.message;
   const state = { ...before, busy: before.busy.filter((each) => each !== channel) };
@@ -165,7 +173,7 @@ export function settleSend(
   }
   const records = [send.record, ...send.others].map((each) => ({
     ...each,
-    told: { ...each.told, error: error === null ? null : plainLine(error, TOLD_CHARS_MAX) },
+    told: { ...each.told, ...refusal, error: error === null ? null : plainLine(error, TOLD_CHARS_MAX) },
   }));
   const rest = state.unrecorded.filter(
     (each) => each.channel !== channel || !records.some(({ subject }) => subject === each.subject),

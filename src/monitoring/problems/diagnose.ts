@@ -99,7 +99,7 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...issuedProblems(view, now),
     ...oldSoftware(sight, examinations),
     ...ledgerProblems(view),
-    ...channelProblems(view),
+    ...channelProblems(view, sight.showsRecipients === true),
   ]);
   return causesFirst(
     withClues(view, withoutScratchApps(view, all)).filter(({ isUnlisted }) => isUnlisted !== true),

@@ -35,6 +35,8 @@ export type OwnSight = {
   readonly now: number;
   /** Notifications leave it out, because it leads only to advice. */
   readonly programs?: ProgramSight;
+  /** Only admins may see why a notification failed, which names its recipients. */
+  readonly showsRecipients?: boolean;
   /** Without it, nothing is reported as old. */
   readonly ages?: AgeSight | undefined;
 };

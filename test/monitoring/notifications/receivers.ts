@@ -11,7 +11,7 @@ type Post = {
   readonly body: Record<string, unknown>;
 };
 
-/** Accepts JSON on every path except `/broken` and `/refusing`. */
+/** Accepts JSON on every path except `/broken`, `/refusing` and `/archived`, which says so with status 200. */
 export async function startWebhook(): Promise<Receiver<Post>> {
   const received: Post[] = [];
   const server = createServer((request, response) => {
@@ -21,7 +21,8 @@ export async function startWebhook(): Promise<Receiver<Post>> {
     }
     void json(request).then((body) => {
       received.push({ path: request.url ?? '', headers: request.headers, body: body as Post['body'] });
-      return response.writeHead(request.url === '/broken' ? 500 : 200).end();
+      const answer = JSON.stringify({ ok: request.url !== '/archived' });
+      return response.writeHead(request.url === '/broken' ? 500 : 200).end(answer);
     });
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -1,5 +1,5 @@
 import { liveApps } from '../../../api/app.ts';
-import { channelName, lastMessage } from '../../../api/monitoring/channel.ts';
+import { channelName, lastTold } from '../../../api/monitoring/channel.ts';
 import { peerRef } from '../../../api/peer-names.ts';
 import type { App } from '../../../ledger/apps/app-types.ts';
 import type { Setup } from '../../../ledger/pipelines/setup-types.ts';
@@ -95,10 +95,13 @@ export function unattendedProblems(view: View, now: number): readonly Problem[] 
   ];
 }
 
-export function channelProblems({ channels }: View): readonly Problem[] {
-  return [...channels.values()]
-    .filter((channel) => lastMessage(channel)?.error != null)
-    .map((channel) => problem('notification_failed', { id: channel.id, name: channelName(channel) }));
+export function channelProblems({ channels }: View, showsRecipients: boolean): readonly Problem[] {
+  return [...channels.values()].flatMap((channel) => {
+    const last = lastTold(channel);
+    const why = last?.error ?? last?.refused;
+    const given = { id: channel.id, name: channelName(channel), isPartial: last?.error === null };
+    return why === undefined ? [] : problem('notification_failed', { ...given, ...(showsRecipients && { why }) });
+  });
 }
 
 function* repositoryProblems({ id, name: app, repository, recent, builds }: App): Generator<Problem> {

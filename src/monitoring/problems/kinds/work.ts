@@ -296,12 +296,13 @@ export const WORK_KINDS = {
     subject: 'cluster',
     severity: 'warning',
     alarm: { event: 'channel.failed', holdMs: 0, isShared: true },
-    describe: ({ id, name, host }: Given<'id' | 'name', { host?: string }>) => ({
+    describe: ({ id, name, host, why, isPartial }: Given<'id' | 'name', { host?: string; why?: string; isPartial?: boolean }>) => ({
       about: `channel ${id}`,
+      ...(why !== undefined && { why }),
       remedy: { type: 'test_channel', channel: id },
       ...(host === undefined
         ? {
-            what: `The last notification to the channel "${name}" was not delivered`,
+            what: `The last notification to the channel "${name}" was not delivered${isPartial === true ? ' to every recipient' : ''}`,
             hint: `See why with \`kith notify\`, and check the channel with \`kith notify:test ${name}\``,
           }
         : {
