@@ -17,7 +17,8 @@ export function mustComeToRest(stage: Stage, seats: () => readonly [writer: SimP
     const now = `${writer.name} to ${holder.name}`;
     // The stages name the first host for a seat that is empty.
     if (writer !== holder && now !== seen.at(-1)) {
-      if (seen.includes(now)) throw new Error(`A calm cluster keeps moving a copy: ${[...seen, now].join(', ')}`);
+      if (seen.includes(now))
+        throw new Error(`A calm cluster keeps moving a copy: ${[...seen, now].join(', ')}`);
       seen.push(now);
     }
     stage.run(LOOK_MS / 4);

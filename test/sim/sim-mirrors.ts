@@ -191,7 +191,8 @@ export class SimMirrors {
     if (count % LOOKS_PER_ROUND === 0) {
       const plans = planFeeds(peer.state.fold.view, peer.peer);
       for (const plan of plans)
-        if (!this.#isSeeding(peer, plan) && files.round(peer, plan) && count % LOOKS_PER_WALK === 0) files.verify(peer, plan);
+        if (!this.#isSeeding(peer, plan) && files.round(peer, plan) && count % LOOKS_PER_WALK === 0)
+          files.verify(peer, plan);
       if (peer.trouble === null) files.dropSpare(peer);
       for (const { to } of drainMoves(peer.state)) this.move(peer, to);
       const facts = Object.fromEntries(

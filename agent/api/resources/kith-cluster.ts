@@ -140,6 +140,12 @@ async function doctor(request: ApiRequest): Promise<Reply<DoctorResource>> {
     api.appAges?.fresh(),
   ]);
   const showsRecipients = request.caller.role === 'admin' && request.caller.scopes.includes('global');
-  const sight = { ...ownSight(api, errorRates, Date.now()), programs: programSight(api), looks, ages, showsRecipients };
+  const sight = {
+    ...ownSight(api, errorRates, Date.now()),
+    programs: programSight(api),
+    looks,
+    ages,
+    showsRecipients,
+  };
   return ok(doctorResource(sight, examinations, networks, spread, steps.upgrade_steps));
 }

@@ -8,7 +8,11 @@ import type { Mesh } from '../../../src/interfaces/mesh.ts';
 import type { Notifications } from '../../../src/interfaces/notifications.ts';
 import { CHANNEL_URL_KEY, parseChannelUrl } from '../../../src/lib/names/channel-url.ts';
 import { sendersAmong } from '../../../src/monitoring/notifications/senders.ts';
-import { DELIVERY_MS_MAX, failureText, type Failure } from '../../../src/monitoring/notifications/step-notifier.ts';
+import {
+  DELIVERY_MS_MAX,
+  failureText,
+  type Failure,
+} from '../../../src/monitoring/notifications/step-notifier.ts';
 import { plainLine } from '../../../src/lib/text/plain-text.ts';
 import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
@@ -22,7 +26,12 @@ const names = z.array(z.string()).exactOptional();
 
 /** A sender before format 24 lacks `readsRefusals`. It would take a refusal for a failure, and repeat the mail. */
 const notifyService: PeerService<
-  { readonly channel: string; readonly message: Message; readonly isProbe?: boolean; readonly readsRefusals?: boolean },
+  {
+    readonly channel: string;
+    readonly message: Message;
+    readonly isProbe?: boolean;
+    readonly readsRefusals?: boolean;
+  },
   Failure | null
 > = {
   name: 'notify',

@@ -45,7 +45,11 @@ export function printAcm(screen: Screen, domains: readonly DomainResource[], now
     ['DOMAIN', 'STATUS', 'SINCE'],
     domains.map(({ hostname, acm_status: status, acm_status_reason: reason, updated_at: at }) => [
       hostname,
-      status === 'cert issued' && reason !== null ? 'Your upload is in use' : status === null ? '' : WORDS[status],
+      status === 'cert issued' && reason !== null
+        ? 'Your upload is in use'
+        : status === null
+          ? ''
+          : WORDS[status],
       formatAgo(now - Date.parse(at)),
     ]),
   );

@@ -3,11 +3,7 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import { digest } from '../../ledger/codec.ts';
 import { uploadInUse } from '../../ledger/domains/cert-in-use.ts';
 import type { Cert } from '../../ledger/domains/cert-types.ts';
-import {
-  lacksHook,
-  orderedFor,
-  type WantedCertificate,
-} from '../../ledger/domains/certificate-duties.ts';
+import { lacksHook, orderedFor, type WantedCertificate } from '../../ledger/domains/certificate-duties.ts';
 import type { Domain } from '../../ledger/domains/domain-types.ts';
 import { wildcardFailure } from '../../ledger/https/https-duties.ts';
 import type { Https } from '../../ledger/https/https-types.ts';
@@ -44,7 +40,10 @@ export function acmStanding(
   const dueAt = uploadDueAt(upload);
   if (now >= dueAt || orderedFor(app, domain) !== null)
     return { ...order, reason: order.reason === null ? inUse : `${inUse}. ${order.reason}` };
-  const next = obstacle === null ? `Kith orders an automatic one at ${isoTime(dueAt)}` : `Kith cannot replace it. ${obstacle}`;
+  const next =
+    obstacle === null
+      ? `Kith orders an automatic one at ${isoTime(dueAt)}`
+      : `Kith cannot replace it. ${obstacle}`;
   return { status: 'cert issued', reason: `${inUse}. ${next}` };
 }
 

@@ -44,5 +44,7 @@ export function lastTold({ told }: Channel): (Told & { readonly at: number }) | 
 
 export function lastMessage(channel: Channel): ChannelResource['last_message'] {
   const last = lastTold(channel);
-  return last?.title == null ? null : { title: last.title, at: isoTime(last.at), error: last.error ?? last.refused ?? null };
+  return last?.title == null
+    ? null
+    : { title: last.title, at: isoTime(last.at), error: last.error ?? last.refused ?? null };
 }

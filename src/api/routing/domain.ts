@@ -51,7 +51,13 @@ export function mustFindDomain(domains: readonly DomainResource[], idOrHostname:
   throw notFound('domain', `Couldn't find the domain "${idOrHostname}".`);
 }
 
-function domain(app: App, each: Domain, cname: string | null, view: View | null, now: number): DomainResource {
+function domain(
+  app: App,
+  each: Domain,
+  cname: string | null,
+  view: View | null,
+  now: number,
+): DomainResource {
   const { hostname, domain: id, createdAt, cert } = each;
   const endpoint = cert === null ? undefined : app.certs.get(cert);
   const { status, reason } = cname === null ? { status: null, reason: null } : standing(app, each, view, now);

@@ -117,7 +117,8 @@ export function roomFor(
   if (mirrorOf(volume)?.peer === peer || host?.mirrors?.[volume.id] !== undefined) return 'enough';
   const { mirrors, disk } = liveFacts(peers, writerOf(volume)) ?? {};
   const fed = mirrors?.[volume.id];
-  if (fed?.neededBytes !== undefined) return keepsReserve(host?.disk, fed.neededBytes) ? 'enough' : 'too little';
+  if (fed?.neededBytes !== undefined)
+    return keepsReserve(host?.disk, fed.neededBytes) ? 'enough' : 'too little';
   // Room for the writer's whole disk saves the wait for the size. Less room proves nothing.
   return keepsReserve(host?.disk, fed && disk && usedOnVolumesDisk(disk)) ? 'enough' : 'unmeasured';
 }

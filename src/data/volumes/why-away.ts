@@ -11,13 +11,7 @@ import { writerOf } from '../../ledger/volumes/holders.ts';
 import { homeOf } from '../../ledger/volumes/home-of.ts';
 import { tiedVolumes, type OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
-import {
-  roomFor,
-  tiedUsers,
-  whyNotMirrorOn,
-  whyNotRunOn,
-  whyPinned,
-} from '../live-copies/mirror-hosts.ts';
+import { roomFor, tiedUsers, whyNotMirrorOn, whyNotRunOn, whyPinned } from '../live-copies/mirror-hosts.ts';
 import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
 import { olderMembers } from '../../upgraded.ts';
 

@@ -2,7 +2,11 @@ import { expect, test } from 'vitest';
 import { lastMessage } from '../../../src/api/monitoring/channel.ts';
 import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
 import { bad, good, type Alarm } from '../../../src/monitoring/notifications/alarm.ts';
-import { NEW_NOTIFIER, settleSend, stepNotifier } from '../../../src/monitoring/notifications/step-notifier.ts';
+import {
+  NEW_NOTIFIER,
+  settleSend,
+  stepNotifier,
+} from '../../../src/monitoring/notifications/step-notifier.ts';
 import { channelProblems } from '../../../src/monitoring/problems/checks/work.ts';
 import { clusterWithApp, sealed } from '../../ledger/builders.ts';
 

@@ -55,7 +55,8 @@ function domainsToTakeOver(view: View, app: App, upload: Cert): readonly Domain[
     (view.https.domain !== null && coversDomain(upload, `${app.name}.${view.https.domain.name}`)) ||
     upload.facts.names.some(
       (name) =>
-        !app.domains.has(name) && app.domains.keys().some((each) => each.startsWith('*.') && name.endsWith(each.slice(1))),
+        !app.domains.has(name) &&
+        app.domains.keys().some((each) => each.startsWith('*.') && name.endsWith(each.slice(1))),
     );
   if (covered.length === 0 || servesOthers) return null;
   const waiting = covered.filter((domain) => certInUse(app, domain)?.id === upload.id);

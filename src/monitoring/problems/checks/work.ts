@@ -100,7 +100,9 @@ export function channelProblems({ channels }: View, showsRecipients: boolean): r
     const last = lastTold(channel);
     const why = last?.error ?? last?.refused;
     const given = { id: channel.id, name: channelName(channel), isPartial: last?.error === null };
-    return why === undefined ? [] : problem('notification_failed', { ...given, ...(showsRecipients && { why }) });
+    return why === undefined
+      ? []
+      : problem('notification_failed', { ...given, ...(showsRecipients && { why }) });
   });
 }
 

@@ -137,9 +137,7 @@ function expiryText(given: Certificate, stage: 'expires' | 'expired'): Descripti
   return {
     about,
     what: `The certificate "${name}" of "${app}" ${stage} at ${time}`,
-    hint: isAutomatic
-      ? `See why it was not renewed: \`kith certs:auto -a ${app}\``
-      : ofUpload,
+    hint: isAutomatic ? `See why it was not renewed: \`kith certs:auto -a ${app}\`` : ofUpload,
     remedy: { type: 'choose', app, what: 'certificate' },
   };
 }

@@ -296,7 +296,13 @@ export const WORK_KINDS = {
     subject: 'cluster',
     severity: 'warning',
     alarm: { event: 'channel.failed', holdMs: 0, isShared: true },
-    describe: ({ id, name, host, why, isPartial }: Given<'id' | 'name', { host?: string; why?: string; isPartial?: boolean }>) => ({
+    describe: ({
+      id,
+      name,
+      host,
+      why,
+      isPartial,
+    }: Given<'id' | 'name', { host?: string; why?: string; isPartial?: boolean }>) => ({
       about: `channel ${id}`,
       ...(why !== undefined && { why }),
       remedy: { type: 'test_channel', channel: id },
