@@ -46,7 +46,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
   agent.volumes.start();
   agent.unkeptWatch.start(agent.chores);
   agent.dataKeeper.start(agent.chores);
-  agent.dynoTrash.start(agent.chores, (dyno) => agent.dataKeeper.release(dyno));
+  agent.dynoTrash.start(agent.chores, agent.keepFiles);
   agent.mirrors.start();
   new UnattendedMoves({ ...agent, state: () => agent.loop.state }).start();
   shareStack(agent);

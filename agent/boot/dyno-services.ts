@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { VolumeId } from '../../src/ids.ts';
+import type { DynoId, VolumeId } from '../../src/ids.ts';
 import type { StillTrees } from '../../src/interfaces/still-trees.ts';
 import { volumesOf } from '../../src/dynos/placement/slot-volumes.ts';
 import { openVersionSurvey, type VersionSurvey } from '../data/databases/setup/survey-versions.ts';
@@ -42,6 +42,9 @@ import { availableMiB } from '../dynos/lib/host-memory.ts';
 import { lastLinesSince } from '../../src/ledger/log-retention/retention.ts';
 import type { UnkeptFiles } from '../../src/interfaces/unkept-files.ts';
 import { DataKeeper } from '../data/volumes/unkept/data-keeper.ts';
+import { type Declared, openDeclared } from '../data/volumes/unkept/open-declared.ts';
+import { lacksDeclared } from '../../src/data/volumes/open-orders.ts';
+import { DISPOSABLE_VAR } from '../../src/lib/reports/unkept-data.ts';
 import { KeepOrders } from '../data/volumes/unkept/keep-orders.ts';
 import { openUnkeptFiles } from '../data/volumes/unkept/unkept-files.ts';
 import { UnkeptWatch } from '../data/volumes/unkept/unkept-watch.ts';
@@ -64,6 +67,8 @@ export type DynoServices = LocalPeerServices &
     readonly unkept: UnkeptFiles;
     readonly unkeptWatch: UnkeptWatch;
     readonly dataKeeper: DataKeeper;
+    /** Resolves once no volume needs the files of this ended dyno. */
+    readonly keepFiles: (dyno: DynoId) => Promise<void>;
     readonly dynoTrash: DynoTrash;
     readonly volumeAccess: VolumeAccess;
     readonly folderOf: (volume: VolumeId, copy: string) => string;
@@ -107,6 +112,18 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     bytesAt: (dyno, paths) => unkeptWatch.bytesAt(dyno, paths),
     onSaved: (dyno, paths) => dynoTrash.noteSaved(dyno, paths),
   });
+  const declared = openDeclared({
+    ...agent,
+    localPeer,
+    orders,
+    trash: dynoTrash,
+    isUp: (dyno) => loop.state.dynos.get(dyno)?.state.tag === 'up',
+    disposableIn: (app, release) => dynoEnvironment(app, release, '', agent.keys)[DISPOSABLE_VAR],
+  });
+  const keepFiles = async (dyno: DynoId): Promise<void> => {
+    await declared.afterEnd(dyno);
+    await dataKeeper.release(dyno);
+  };
   const unkept: UnkeptFiles = openUnkeptFiles({
     ...agent,
     localPeer,
@@ -144,7 +161,8 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     releaseRunner,
     tails,
     usage: local.usage,
-    dataKeeper,
+    declared,
+    keepFiles,
     dynoTrash,
   });
   const unproven = performDynoEffects(agent, dynos);
@@ -207,6 +225,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     dynoTrash,
     unkeptWatch,
     dataKeeper,
+    keepFiles,
     volumeAccess: {
       replacedPath: (volume) => folders.replacedPath(volume),
       hasLease: (volume, copy) => holdsLease(loop.state, { volume, copy }, now()),
@@ -259,9 +278,12 @@ function createDynoManager(
     releaseRunner,
     tails,
     usage,
-    dataKeeper,
+    declared,
+    keepFiles,
     dynoTrash,
-  }: Pick<DynoServices, 'oneOffs' | 'releaseRunner' | 'tails' | 'usage' | 'dataKeeper' | 'dynoTrash'>,
+  }: Pick<DynoServices, 'oneOffs' | 'releaseRunner' | 'tails' | 'usage' | 'keepFiles' | 'dynoTrash'> & {
+    readonly declared: Declared;
+  },
 ): DynoManager {
   const { keys, loop, view } = agent;
   return new DynoManager({
@@ -274,10 +296,11 @@ function createDynoManager(
     onStart: ({ dyno, slot }) => expectDyno(dynoTrash, dyno, slot, Date.now()),
     hasOwnData: (dyno) => dynoTrash.hasData(dyno) || orders.of(dyno) !== undefined,
     async releaseFiles(dyno) {
-      await dataKeeper.release(dyno);
+      await keepFiles(dyno);
       await dynoTrash.take(dyno);
     },
-    awaitsData: (slot) => orders.holdsBack(slot),
+    beforeStart: ({ dyno, slot }, signal) => declared.beforeStart(dyno, slot, signal),
+    awaitsData: (slot) => orders.holdsBack(slot) || lacksDeclared(view(), slot),
     appName: (app) => view().apps.get(app)?.name,
     async makeCopy(app, volume, copy) {
       await folders.take(volume, copy, true);

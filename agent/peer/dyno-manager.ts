@@ -82,6 +82,8 @@ export type DynoManagerParts = PrefetchParts & {
   readonly onStart?: (life: DynoLife) => void;
   /** Whether `releaseFiles` is known to have files to copy. */
   readonly hasOwnData?: (dyno: DynoId) => boolean;
+  /** Gives the slot the volumes that its image declares. They outdate the dyno, which then never starts. */
+  readonly beforeStart?: (life: DynoLife, signal: AbortSignal) => Promise<void>;
   /** Whether the slot's data is still on its way from an earlier dyno to a volume. */
   readonly awaitsData?: (slot: WantedSlot) => boolean;
   readonly when: When;
@@ -265,7 +267,8 @@ export class DynoManager {
       const doubt = this.#doubtOf(life, lane === 'wake');
       await queue.prepare(this.#preparation(life.slot, doubt), signal);
       signal.throwIfAborted();
-      const { awaitsData, when } = this.#parts;
+      const { beforeStart, awaitsData, when } = this.#parts;
+      if (life.slot.format === 'image') await beforeStart?.(life, signal);
       if (awaitsData?.(life.slot) === true)
         await when(() => !awaitsData(life.slot), { withinMs: Infinity, signal });
       const { app, isSeat, volumes } = life.slot;

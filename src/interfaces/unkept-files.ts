@@ -13,7 +13,11 @@ export type KeepOrder = {
     readonly copy: string;
     readonly path: string;
     readonly data: UnkeptData;
+    /** The volume stays empty unless the dyno has written a file there since this time, in wall ms. */
+    readonly ifWrittenSince?: number;
   }[];
+  /** The volumes are for an image's `VOLUME` paths, and the order begins by creating them. */
+  readonly creates?: true;
 };
 
 /** What its host must know of a dyno, to put its data into the trash when it has ended. */

@@ -11,6 +11,7 @@ import { useCluster, WAIT_MS } from '../cluster/cluster.ts';
 import type { Peer } from '../cluster/peer.ts';
 import { Repo } from '../cluster/repo.ts';
 import { eventually } from '../helpers/eventually.ts';
+import { startRegistry, webImage } from '../helpers/images.ts';
 import { keepsDynoData, keepsDynoDataThroughPowerCut } from '../cluster/kept-data-story.ts';
 import {
   mountsOverDynoFiles,
@@ -99,6 +100,49 @@ test("a container's rows reach the trash after a power cut", { timeout: TEST_MS 
 
 test("a power cut loses no row while one command keeps a container's data", { timeout: TEST_MS }, () =>
   keepsDynoDataThroughPowerCut(cluster.dir, [ash, birch, cedar], (peer) => peer.killWithContainers()),
+);
+
+test.for(['drain', 'power-cut'] as const)(
+  "a pulled image's VOLUME gets one volume, with the old dyno's files, after a %s",
+  { timeout: TEST_MS },
+  async (app) => {
+    await using registry = await startRegistry();
+    await registry.allow(ash);
+    const kith = (...words: string[]) => ash.kith([...words, '-a', app]);
+    const image = webImage('hello');
+    await ash.kith(['apps:create', app, '--no-remote']);
+    await kith('ps:set', 'web', 'stop_signal=KILL');
+    // Two dynos get no volume, so the one that remains runs without, as after an upgrade.
+    await kith('config:set', 'KITH_DISPOSABLE=/www');
+    await kith(
+      'deploy',
+      await registry.push(app, { ...image, config: { ...image.config, Volumes: { '/www': {} } } }),
+    );
+    await kith('ps:scale', 'web=2');
+    await kith('config:unset', 'KITH_DISPOSABLE');
+    await kith('ps:wait');
+    await kith('ps:scale', 'web=1');
+    const [dyno] = await formationMet(ash, app, 1);
+    const host = cluster.peers.find(({ id }) => id === dyno?.peer.id) ?? ash;
+    await ash.kith(['ps:exec', '-a', app, '--', 'echo milk >/www/list']);
+    expect(await ash.call(`/kith/apps/${app}/volumes`)).toEqual([]);
+    if (app === 'drain') await host.tryKith(['peers:drain', host.name, '--timeout', '60s']);
+    else {
+      await host.killWithContainers();
+      const other = host === ash ? birch : ash;
+      const logs = () => other.kith(['logs', '-a', app]);
+      await expect.poll(logs, { timeout: WAIT_MS, interval: 2_000 }).toContain('which does not answer');
+      await host.start();
+    }
+    const volumes = () => ash.call(`/kith/apps/${app}/volumes`);
+    await expect
+      .poll(volumes, { timeout: WAIT_MS })
+      .toMatchObject([{ name: 'at-www', mount: { path: '/www' } }]);
+    if (app === 'drain') await host.kith(['peers:drain', host.name, '--off']);
+    await formationMet(ash, app, 1);
+    await answers(ash, app, /milk/, '/list');
+    await ash.kith(['apps:destroy', app, '--confirm', app]);
+  },
 );
 
 test.for([

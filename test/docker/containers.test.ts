@@ -58,11 +58,12 @@ test("an admin's image starts as root and process 1, on its own port and a seede
   await ash.kith(['apps:create', APP, '--no-remote']);
   await kith('volumes:create', 'data');
   await kith('volumes:mount', 'data', `web:${DATA}`);
+  await kith('config:set', 'KITH_DISPOSABLE=/notes');
   await mountFile('/run/secrets/word', 'sesame');
   const deployed = await ash.tryKith(['deploy', await registry.push('wiki', IMAGE), '-a', APP]);
   expect(deployed.stdout + deployed.stderr).toContain('root');
   await answers(ash, APP, /^\.=999:999:700 seed=999:5:640 tool=70:71:4755 sesame$/m);
-  await logged('data in "/notes" is lost');
+  expect(await ash.call(`/kith/apps/${APP}/volumes`)).toMatchObject([{ name: 'data' }]);
   expect((await stat(join(ash.dir, 'volumes'))).mode & 0o777).toBe(0o700);
 });
 
@@ -143,4 +144,58 @@ test('a program on localhost serves with loopback=true, and ps names what a dyno
   await hinted('kith ps:set web port=81 loopback=true');
   await local('ps:set', 'web', 'root=false');
   await hinted('kith ps:set web root=true');
+});
+
+test("a pulled image's VOLUME gets a volume, with the files of the image or the old dyno", SLOW, async () => {
+  await using registry = await startRegistry();
+  await registry.allow(ash);
+  const notes = (...words: string[]) => ash.kith([...words, '-a', 'notes']);
+  const exec = (script: string) => ash.kith(['ps:exec', '-a', 'notes', '--', script]);
+  const names = async () =>
+    (JSON.parse(await notes('volumes', '--json')) as { name: string }[]).map(({ name }) => name).sort();
+  const deploy = async (version: string, ...paths: string[]) => {
+    const files = {
+      'srv/version': version,
+      'srv/data/': { uid: 999, gid: 5, mode: 0o750 },
+      'srv/data/seed': version,
+      'srv/late/seed': version,
+      'srv/new/seed': version,
+      'srv/used/seed': version,
+    };
+    const Volumes = Object.fromEntries(paths.map((path) => [`/srv/${path}`, {}]));
+    const config = {
+      Cmd: ['httpd', '-f', '-p', '80', '-h', '/srv'],
+      ExposedPorts: { '80/tcp': {} },
+      Volumes,
+    };
+    await notes('deploy', await registry.push('notes', { files, config }));
+    await answers(ash, 'notes', new RegExp(version), '/version');
+  };
+  await ash.kith(['apps:create', 'notes', '--no-remote']);
+  await notes('config:set', 'KITH_DISPOSABLE=/srv/data,/srv/late');
+  await deploy('one', 'data', 'late');
+  expect(await names()).toEqual([]);
+
+  // The old dyno still serves when its successor is about to start.
+  await exec('echo milk >/srv/data/list');
+  await notes('config:set', 'KITH_DISPOSABLE=/srv/late');
+  await until(async () => (await names()).length === 1);
+  await notes('ps:wait');
+  await answers(ash, 'notes', /milk/, '/data/list');
+
+  // With a volume, the old dyno ends first.
+  await exec('echo eggs >/srv/used/list; echo tea >/srv/late/list');
+  await deploy('two', 'data', 'data/inner', 'late', 'new', 'used');
+  expect(await names()).toEqual(['at-srv-data', 'at-srv-data-inner', 'at-srv-new', 'at-srv-used']);
+  expect(
+    await exec('cd /srv; echo $(cat data/list used/list data/seed new/seed; stat -c :%u:%g:%a data)'),
+  ).toContain('milk eggs onetwo:999:5:750');
+
+  await notes('volumes:unmount', 'at-srv-new');
+  await notes('volumes:destroy', 'at-srv-new', '--confirm', 'at-srv-new');
+  await deploy('three', 'data', 'data/inner', 'late', 'new', 'used');
+  expect(await names()).toEqual(['at-srv-data', 'at-srv-data-inner', 'at-srv-used']);
+  const scaled = await ash.tryKith(['ps:scale', 'web=2', '-a', 'notes']);
+  expect(scaled.stderr).toContain('All web dynos share the volume "at-srv-data"');
+  await ash.kith(['apps:destroy', 'notes', '--confirm', 'notes']);
 });

@@ -29,6 +29,7 @@ import { DYNO_SIZES } from '../../../src/dyno-sizes.ts';
 import { quantityOf } from '../../../src/ledger/apps/placement-rules.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
 import { runsWithoutItsJobs } from '../../../src/ledger/jobs/jobs-of.ts';
+import { declaredVolumes } from '../../../src/ledger/volumes/declared-volume.ts';
 import { heldRelease } from '../../../src/outcomes/records/fallback.ts';
 import { haveUpgraded } from '../../../src/upgraded.ts';
 import { idleSize } from '../../../src/api/idle-settings.ts';
@@ -128,6 +129,7 @@ async function change(
       ...(at === 0 ? pausedJobsWarning(request.app()) : []),
       ...(size === undefined ? [] : idleSize(request.app(), type as ProcessType)),
       ...heldBackWarning(request, app, type as ProcessType),
+      ...sharingWarnings(app, request.app(), type as ProcessType),
     ];
     return { ...show(request, request.app(), type as ProcessType), ...(warnings.length > 0 && { warnings }) };
   });
@@ -156,6 +158,16 @@ function heldBackWarning(request: ApiRequest, before: App, type: ProcessType): r
     `${held.label} is held back, but ${type} will come back with that release when you scale it up\n` +
       `To keep the code of ${serving.label}, roll back first: kith rollback -a ${before.name}`,
   ];
+}
+
+/** Nobody has mounted these volumes, so the user may expect separate dynos on several hosts. */
+function sharingWarnings(before: App, app: App, type: ProcessType): readonly string[] {
+  if (quantityOf(before, type) > 1 || quantityOf(app, type) <= 1) return [];
+  return declaredVolumes(app, type).map(
+    ({ name }) =>
+      `All ${type} dynos share the volume "${name}" for the image's VOLUME, and run on its host\n` +
+      `If they need not keep those files: kith volumes:unmount ${name} -a ${app.name}`,
+  );
 }
 
 function withSize(request: ApiRequest, update: Update): Update {

@@ -79,6 +79,9 @@ export async function pullImage(store: ImageStore, job: PullJob): Promise<Pulled
   const volumes = unkeptVolumes(config.config, [])
     .filter(({ length }) => length <= PATH_CHARS_MAX)
     .slice(0, VOLUMES_MAX);
+  const { declaredLines } = await import('../../../src/dynos/containers/plan-declared.ts');
+  for (const type of quantity === 1 || app.formation.size > 0 ? types : [])
+    for (const line of declaredLines(app, type, volumes)) print(`       ${line}`);
   const origin = { image: name.text, digest, commands, ...stated, ...(volumes.length > 0 && { volumes }) };
   return {
     config,

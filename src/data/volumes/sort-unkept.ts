@@ -2,6 +2,7 @@ import { isPlainPath, isReservedPath, isWithin } from '../../lib/limits/mount-pa
 import {
   folderOfPath,
   isCachePath,
+  isDisposable,
   nameOfPath,
   UNKEPT_FOLDERS_MAX,
   UNKEPT_NAMES_MAX,
@@ -22,9 +23,7 @@ export function sortUnkept(
   format: 'slug' | 'image',
   disposable: string = '',
 ): readonly UnkeptData[] {
-  const spare = disposable.split(',').flatMap((path) => path.trim().replace(/\/$/, '') || []);
-  const isData = (path: string): boolean =>
-    !isCachePath(path) && !spare.some((outer) => isWithin(outer, path));
+  const isData = (path: string): boolean => !isCachePath(path) && !isDisposable(path, disposable);
   // Docker puts a volume of its own at a declared path, also inside another mount.
   const declared = scan.declared
     .filter(

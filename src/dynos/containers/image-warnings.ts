@@ -1,39 +1,18 @@
-import {
-  exposedPort,
-  exposedPorts,
-  portOf,
-  portVariable,
-  unkeptData,
-  type ImageDefaults,
-} from './image-defaults.ts';
+import { exposedPort, exposedPorts, portOf, portVariable, type ImageDefaults } from './image-defaults.ts';
 import type { ProcessType } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { grantedPaths } from '../../ledger/containers/privileges.ts';
-import { mountPaths } from '../../ledger/volumes/shares.ts';
-import { plainLine } from '../../lib/text/plain-text.ts';
 
 type Image = { readonly config: ImageDefaults };
 
 const SHOWN_MAX = 10;
 
 /**
- * What the user must still do for the image to run and to keep its data.
+ * What the user must still do for the image to run.
  * @param port the deploy's `--port`
  */
 export function imageWarnings(app: App, type: ProcessType, image: Image, port?: number): readonly string[] {
-  const unmounted = unkeptData(image.config, [
-    ...mountPaths(app, type),
-    ...grantedPaths(app.containers.get(type)),
-  ])
-    .slice(0, SHOWN_MAX)
-    .map((path) => plainLine(path, 200))
-    .map(
-      (path) =>
-        `Data in ${path} is lost at each restart. To keep it, once the dyno is up: kith volumes:create data --from ${type}.1 -a APP`,
-    );
   const isIdle = app.formation.size > 0 && (app.formation.get(type)?.quantity ?? 0) === 0;
   return [
-    ...unmounted,
     ...(type === 'web' && port === undefined ? portWarnings(app, type, image) : []),
     ...(isIdle ? [`${type} has no dynos. Start one: kith ps:scale ${type}=1 -a APP`] : []),
   ];

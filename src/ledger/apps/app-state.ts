@@ -33,6 +33,7 @@ import type { UserEmail } from '../values.ts';
 import {
   destroyedVolumes,
   toBackups,
+  toFormerMounts,
   toSparedCopies,
   toVolumes,
   type VolumeState,
@@ -257,6 +258,7 @@ export function toApp(
     volumes: toVolumes(state.volumes),
     shares: latest(state.shares, ({ value, id: by }) => value && { ...value, by }),
     destroyedVolumes: destroyedVolumes(state.volumes),
+    ...toFormerMounts(state.volumes, state.shares),
     ...toSparedCopies(state.volumes, destroyed, state.trash.givenUp),
     backups: toBackups(state.volumes),
     addons: toAddons(state.addons, id, destroyed, addonNames),

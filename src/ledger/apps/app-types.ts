@@ -238,6 +238,8 @@ export type App = Traffic & {
   /** Further mounts in this app's dynos, by `shareKey`. */
   readonly shares: ReadonlyMap<string, VolumeShare>;
   readonly destroyedVolumes: ReadonlyMap<VolumeId, string>;
+  /** The `shareKey` of each place where a volume was unmounted. An image's `VOLUME` gets no new one there. */
+  readonly formerMounts?: readonly string[];
   /** Copies with writes that the user did not know of when destroying their volume or app. They become kept data. */
   readonly sparedCopies?: readonly string[];
   readonly backups: ReadonlyMap<BackupId, Backup>;

@@ -17,6 +17,8 @@ import { mustApp } from './decide-app.ts';
 import { SLEEPING_SIZE } from './autosleep.ts';
 import { isSingleton, QUANTITY_MAX } from './placement-rules.ts';
 import { canaryIndexes } from '../traffic/canary-dynos.ts';
+import { isDatabasePath } from '../../lib/limits/mount-paths.ts';
+import { declaredVolumes } from '../volumes/declared-volume.ts';
 import { isFollowerIndex } from '../volumes/roles.ts';
 import { currentSlug, currentRelease } from '../releases/current-release.ts';
 import { endOfHold, newestNumber, resumedTypes } from '../../outcomes/records/resumed.ts';
@@ -48,6 +50,7 @@ export function scaleFormation(
         { hint: `Run \`kith ps:singleton ${type} --off -a APP\` first` },
       );
     }
+    if (quantity > Math.max(1, before.quantity)) mustNotShareDatabase(app, type, quantity);
     if (type === RELEASE_TYPE && quantity > 0) {
       throw new PlatformError(
         'invalid_params',
@@ -70,6 +73,17 @@ export function scaleFormation(
   const endsPause = jobsOf(app).length === 0 && wanted.values().some(({ quantity }) => quantity > 0);
   const resumption = endsPause ? pauseDrafts({ state, app }, { isPaused: false, byStop: true }) : [];
   return [...endOfHold(app, resumed), ...resumption, ...drafts];
+}
+
+/** Two database servers in one folder destroy it, and nobody has asked for this volume. */
+function mustNotShareDatabase(app: App, type: ProcessType, quantity: number): void {
+  const volume = declaredVolumes(app, type).find(({ mount }) => isDatabasePath(mount?.path ?? ''));
+  if (volume === undefined) return;
+  throw new PlatformError(
+    'invalid_params',
+    `Cannot scale ${type} of "${app.name}" to ${quantity}: its dynos would all write to the database in the volume "${volume.name}"`,
+    { hint: `For dynos that keep no data, first run \`kith volumes:unmount ${volume.name} -a APP\`` },
+  );
 }
 
 /** A change that stops the whole app records what ran, and forgets what an earlier stop recorded. */

@@ -16,7 +16,7 @@ import { writerOf } from './holders.ts';
 import type { Home } from './home-types.ts';
 
 const NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,29}$/;
-const VOLUMES_MAX = 50;
+export const VOLUMES_MAX = 50;
 
 export function createVolume(
   fold: Fold,

@@ -31,6 +31,8 @@ export type VolumeState = {
   /** Copies that their peers have confirmed to be on disk. */
   readonly ready: ReadonlySet<string>;
   readonly mount: Register<OpBodyOf<'volume.mount'>['mount']>;
+  /** Every mount that it has had, as `TYPE:PATH`, sorted. */
+  readonly mounts?: readonly string[];
   readonly hold: Register<VolumeHold | null>;
   readonly backups: ReadonlyMap<BackupId, Register<KeptBackup | null>>;
   readonly replication: Register<Replication>;
@@ -78,8 +80,13 @@ export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolum
       const { name, place, links } = body;
       return { ...state, created: writtenBy(op, state.created, { name, place, ...(links && { links }) }) };
     }
-    case 'volume.mount':
-      return { ...state, mount: writtenBy(op, state.mount, body.mount) };
+    case 'volume.mount': {
+      const keys = [body.mount, ...state.mount.map(({ value }) => value)].flatMap((each) =>
+        each === null ? [] : `${each.type}:${each.path}`,
+      );
+      const mounts = [...new Set([...(state.mounts ?? []), ...keys])].sort();
+      return { ...state, mounts, mount: writtenBy(op, state.mount, body.mount) };
+    }
     case 'volume.hold':
       return { ...state, hold: writtenBy(op, state.hold, body.why) };
     case 'volume.move': {
@@ -242,6 +249,22 @@ export function destroyedVolumes(states: ReadonlyMap<VolumeId, VolumeState>): Re
       destroyed ? [[id, created.at(-1)?.value.name ?? id] as const] : [],
     ),
   );
+}
+
+/** See `App.formerMounts`. */
+export function toFormerMounts(
+  states: ReadonlyMap<VolumeId, VolumeState>,
+  shares: ReadonlyMap<string, Register<unknown>>,
+): { readonly formerMounts?: readonly string[] } {
+  const former = [
+    ...states
+      .values()
+      .flatMap(({ mounts = [], mount: [now] }) =>
+        mounts.filter((key) => now?.value == null || key !== `${now.value.type}:${now.value.path}`),
+      ),
+    ...shares.entries().flatMap(([key, [now]]) => (now?.value === null ? [key] : [])),
+  ];
+  return former.length === 0 ? {} : { formerMounts: former.sort() };
 }
 
 /** What a volume would be if it had not been destroyed. */

@@ -5,6 +5,7 @@ import type { App } from '../apps/app-types.ts';
 import type { View } from '../view.ts';
 import { mountedBy, shareKey, sharesFrom } from './shares.ts';
 import type { Volume } from './volume-types.ts';
+import { declaredVolumeId, declaredVolumes } from './declared-volume.ts';
 import { writerOf } from './holders.ts';
 import { policyOf } from '../protection/policy.ts';
 
@@ -87,12 +88,21 @@ function typeFault(view: View, app: App, volume: Volume, { type, path, isShare }
     isShare ? other.share?.path !== path : other.share !== null || other.volume?.id !== volume.id,
   );
   // Only the Docker runtime nests mounts. Shares require that, and so does an image's `VOLUME` inside another mount.
-  const mayNest = isShare || (volume.links !== undefined && formatOf(app) === 'image');
+  // The name also counts in a copy of the app, where the volume has another id.
+  const isForImage =
+    (volume.links !== undefined || volume.name.startsWith('at-')) && formatOf(app) === 'image';
+  const mayNest = isShare || isForImage || volume.id === declaredVolumeId(app.id, type, path);
   const overlaps = others.some((other) =>
     mayNest || other.share !== null
       ? other.path === path
       : isWithin(other.path, path) || isWithin(path, other.path),
   );
+  const made = declaredVolumes(app, type).find((each) => each.id !== volume.id && each.mount?.path === path);
+  if (made !== undefined)
+    return [
+      `the image's VOLUME already has the volume "${made.name}"`,
+      `Keep using that, or unmount it first: \`kith volumes:unmount ${made.name} -a APP\``,
+    ];
   if (overlaps) return ['the path overlaps with another volume', BELOW];
   const elsewhere = others.find((other) => other.volume && writerOf(other.volume) !== writerOf(volume));
   if (elsewhere !== undefined) {

@@ -1,3 +1,5 @@
+import { isWithin } from '../limits/mount-paths.ts';
+
 /** Data in one folder of a dyno that is deleted with the dyno. */
 export type UnkeptData = {
   readonly folder: string;
@@ -25,6 +27,12 @@ export type FileScan = {
 
 /** A config var with the files and folders that need no volume, with commas. */
 export const DISPOSABLE_VAR = 'KITH_DISPOSABLE';
+
+/** @param disposable the value of `DISPOSABLE_VAR` */
+export function isDisposable(path: string, disposable: string): boolean {
+  const spare = disposable.split(',').flatMap((each) => each.trim().replace(/\/$/, '') || []);
+  return spare.some((outer) => isWithin(outer, path));
+}
 
 /** These bound a dyno's facts. */
 export const UNKEPT_FOLDERS_MAX = 16;

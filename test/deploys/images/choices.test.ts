@@ -129,15 +129,9 @@ test('keeps databases away from the router, and prefers the type that has the vo
   expect(typesOf(withVolumes('pi'), 5432)).toEqual(['db']);
 });
 
-test('reports a missing command and data without a volume', () => {
+test('reports a missing command', () => {
   const config = { config: { Volumes: { '/data': {} } } } as unknown as ImageConfig;
   expect(() => processTypesOf({ web: null }, config)).toThrow(/neither CMD nor ENTRYPOINT/);
-  expect(imageWarnings(withVolumes('pi'), WEB, config).join()).toMatch(/\/data .*--from web\.1/);
-  expect(imageWarnings(withVolumes('pi'), 'db' as ProcessType, config)).toEqual([]);
-  const caches = { config: { Volumes: { '/cache': {}, '/transcode': {} } } };
-  expect(imageWarnings(withVolumes('pi'), WEB, caches)).toEqual([]);
-  const above = { config: { Volumes: { '/': {} } } } as unknown as ImageConfig;
-  expect(imageWarnings(withVolumes('pi'), 'db' as ProcessType, above)).toHaveLength(1);
   expect(() => processTypesOf({ web: null }, { config: { Entrypoint: [''] } } as ImageConfig)).toThrow(
     /neither/,
   );

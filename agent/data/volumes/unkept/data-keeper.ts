@@ -19,7 +19,6 @@ import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
 import type { LeftFiles, Runtime } from '../../../../src/interfaces/runtime.ts';
 import type { KeepOrder } from '../../../../src/interfaces/unkept-files.ts';
 import type { Volume } from '../../../../src/ledger/volumes/volume-types.ts';
-import { mountPaths } from '../../../../src/ledger/volumes/shares.ts';
 import { unkeptPaths } from '../../../../src/lib/reports/unkept-data.ts';
 import { listSome } from '../../../../src/lib/text/list-some.ts';
 import { BY_KITH } from '../../../lib/by-kith.ts';
@@ -147,14 +146,23 @@ export class DataKeeper {
     );
   }
 
+  async #create(order: KeepOrder): Promise<void> {
+    if (order.creates)
+      await (await import('./create-declared.ts')).createDeclared(this.#parts.localPeer, order);
+  }
+
   async #mount(dyno: DynoId): Promise<void> {
     const { orders, localPeer } = this.#parts;
     const order = orders.of(dyno);
     if (order === undefined || order.isMounted) return;
     await this.#noting(dyno, async () => {
-      for (const { volume, path } of order.parts) {
+      await this.#create(order);
+      for (const part of order.parts) {
+        const { volume, path } = part;
         const app = localPeer.view().apps.get(order.app);
         if (app?.destroyed !== false || !app.volumes.has(volume)) continue;
+        if (order.creates && !(await import('./create-declared.ts')).mayMount(localPeer, order, part))
+          continue;
         const mount = { process: order.type, path };
         await localPeer.command({ type: 'volume.mount', app: app.id, volume, mount }, BY_KITH);
       }
@@ -171,6 +179,7 @@ export class DataKeeper {
       const files = await runtime.leftFiles?.(dyno);
       if (files == null) return false;
       await this.#noting(dyno, async () => {
+        await this.#create(order);
         for (const part of order.parts) await this.#fill(order, part, files);
       });
       await this.#parts.onSaved?.(dyno, pathsOf(order));
@@ -181,10 +190,15 @@ export class DataKeeper {
 
   async #fill(order: KeepOrder, part: KeepOrder['parts'][number], files: LeftFiles): Promise<void> {
     const { folders, localPeer } = this.#parts;
-    const { volume, copy, data } = part;
+    const { volume, copy, data, ifWrittenSince } = part;
+    if (ifWrittenSince !== undefined) {
+      const { hasWritten } = await import('./has-written.ts');
+      if (!(await hasWritten(await files(data.folder, 'folder'), ifWrittenSince))) return;
+    }
+    const { takenPaths } = await import('../../../../src/dynos/containers/plan-declared.ts');
     await using staged = await folders.scratch();
     const app = localPeer.view().apps.get(order.app);
-    const mounts = [...order.parts.map(({ path }) => path), ...(app ? mountPaths(app, order.type) : [])];
+    const mounts = [...order.parts.map(({ path }) => path), ...(app ? takenPaths(app, order.type) : [])];
     const missing = await copyOut(files, data, mounts, staged.path);
     const names = await readdir(staged.path);
     if (missing.length > 0) {

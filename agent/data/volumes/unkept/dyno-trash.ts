@@ -181,6 +181,13 @@ export class DynoTrash {
     if (entry !== undefined) entry.found = found;
   }
 
+  /** The dynos that still have all their files, whether they run or have ended. */
+  untaken(): ReadonlyMap<DynoId, TrashableDyno> {
+    return new Map(
+      [...this.#entries].flatMap(([dyno, { record, tries }]) => (tries === 0 ? [[dyno, record]] : [])),
+    );
+  }
+
   /** Whether the dyno is known to have data. */
   hasData(dyno: DynoId): boolean {
     const entry = this.#entries.get(dyno);

@@ -1,22 +1,14 @@
-import { pipeline } from 'node:stream';
+import { pipeline, type Readable } from 'node:stream';
 import { extract } from 'tar-stream';
-import type { DynoId } from '../../../../src/ids.ts';
-import type { Runtime } from '../../../../src/interfaces/runtime.ts';
 import { unlessLate } from '../../../lib/waiting/unless-late.ts';
 
 const READ_MS = 5_000;
 
 /**
- * Whether a running dyno has written a file below the folder. A folder too large to read in time counts as written.
+ * Whether a dyno has written a file in the archive of a folder. A folder too large to read in time counts as written.
  * @param since the dyno's start in wall ms
  */
-export async function hasWritten(
-  runtime: Pick<Runtime, 'copyOut'>,
-  dyno: DynoId,
-  folder: string,
-  since: number,
-): Promise<boolean> {
-  const archive = await runtime.copyOut(dyno, folder).catch(() => null);
+export async function hasWritten(archive: Readable | null, since: number): Promise<boolean> {
   if (archive === null) return false;
   const read = async (): Promise<boolean> => {
     for await (const entry of pipeline(archive, extract(), () => {})) {

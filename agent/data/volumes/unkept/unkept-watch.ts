@@ -83,7 +83,7 @@ export class UnkeptWatch {
     const found = [...dynos().values()]
       .filter(isOwn)
       .map(async ({ dyno, slot, launchedAt }) =>
-        (await hasWritten(runtime, dyno, folder, launchedAt.wall))
+        (await hasWritten(await runtime.copyOut(dyno, folder).catch(() => null), launchedAt.wall))
           ? [{ peer: self, dyno, index: slot.index }]
           : [],
       );

@@ -16,6 +16,7 @@ import { DYNO_UID, isRootUser, resolveUser, type Owner } from '../../../../../sr
 import { PlatformError } from '../../../../../src/errors.ts';
 import { grantedPaths } from '../../../../../src/ledger/containers/privileges.ts';
 import type { DynoContainer, DynoSpec, VolumeMount } from '../../../../../src/interfaces/runtime.ts';
+import { DISPOSABLE_VAR, isDisposable } from '../../../../../src/lib/reports/unkept-data.ts';
 import { bind } from '../bind.ts';
 import type { ImageFiles } from './image-files.ts';
 import { LABEL } from '../labels.ts';
@@ -79,10 +80,12 @@ function isOwnInit({ command }: DynoSpec, { settings, defaults }: ImageRun): boo
 /** Warnings for the app's log. */
 export function warningsOf(spec: DynoSpec, { settings, defaults, user }: ImageRun): readonly string[] {
   const type = typeOf(spec);
-  const lost = unkeptData(defaults, [...spec.volumes.map(({ path }) => path), ...grantedPaths(settings)]).map(
-    (path) =>
-      `Warning: data in ${JSON.stringify(path)} is lost when this dyno stops. To keep it, mount a volume at exactly that path: see \`kith help volumes:mount\``,
-  );
+  const lost = unkeptData(defaults, [...spec.volumes.map(({ path }) => path), ...grantedPaths(settings)])
+    .filter((path) => !isDisposable(path, spec.env[DISPOSABLE_VAR] ?? ''))
+    .map(
+      (path) =>
+        `Warning: data in ${JSON.stringify(path)} is lost when this dyno stops. To keep it, mount a volume at exactly that path: see \`kith help volumes:mount\``,
+    );
   if (!user.isRootDenied || (!settings.isPulled && settings.user === undefined)) return lost;
   return [
     `Warning: running as user ${DYNO_UID} instead of root. An admin can allow root: \`kith ps:set ${type} root=true -a APP\``,

@@ -127,10 +127,7 @@ async function hasNewVolumes(comparison: Comparison): Promise<boolean> {
   if (options.catalogue !== undefined) return false;
   const image = await context.api.get(`/kith${path}/image`);
   const paths = unlistedVolumes(service, { ...comparison, image });
-  if (paths.length > 0)
-    context.screen.note(
-      `As in Compose, ${paths.join(', ')} gets a volume, so the image's warning does not apply`,
-    );
+  if (paths.length > 0) context.screen.note(`As in Compose, ${paths.join(', ')} gets a volume`);
   return paths.length > 0;
 }
 

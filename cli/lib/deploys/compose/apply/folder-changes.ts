@@ -10,7 +10,7 @@ import { privilegesOf } from '../../../../../src/ledger/containers/privileges.ts
 import { addFolder } from '../../../data/folders.ts';
 import { CliError } from '../../../line/cli-error.ts';
 import type { Context } from '../../../line/context.ts';
-import { shortName } from '../plan/names.ts';
+import { shortName } from '../../../../../src/lib/names/short-name.ts';
 import type { ServicePlan } from '../plan/plan-types.ts';
 import type { Change, UpOptions } from './change.ts';
 import type { Placed } from './storage.ts';

@@ -1,4 +1,4 @@
-import { isPlainPath, isReservedPath } from '../../../../../src/lib/limits/mount-paths.ts';
+import { pathsToKeep } from '../../../../../src/lib/limits/declared-paths.ts';
 import { anonymousVolume } from '../plan/mounts.ts';
 import type { Plan, ServicePlan } from '../plan/plan-types.ts';
 import { grantedPaths } from '../../../../../src/ledger/containers/privileges.ts';
@@ -43,7 +43,5 @@ export function unlistedVolumes(service: ServicePlan, live: Omit<Deployed, 'app'
     ...grantedPaths(service),
     ...byHand,
   ];
-  return (image?.volumes ?? []).filter(
-    (path) => isPlainPath(path) && !isReservedPath(path, 'image') && !taken.includes(path),
-  );
+  return pathsToKeep(image?.volumes ?? [], taken);
 }

@@ -7,7 +7,7 @@ import { join } from 'node:path/posix';
 import type { VolumeResource } from '../../../../../src/api/data/volume.ts';
 import { CliError } from '../../../line/cli-error.ts';
 import { fingerprint } from '../../../../../src/lib/settings/compose-marker.ts';
-import { shortName } from '../plan/names.ts';
+import { shortName } from '../../../../../src/lib/names/short-name.ts';
 import type { Plan, ServicePlan, Store } from '../plan/plan-types.ts';
 import type { LiveApp } from './live-app.ts';
 import type { VolumeRecord } from './marker.ts';

@@ -15,7 +15,8 @@ import { privilegesOf } from '../../../../../src/ledger/containers/privileges.ts
 import { variablesOf } from '../file/load-files.ts';
 import { ABSOLUTE } from '../file/long-syntax.ts';
 import { bytesOf, legacyAccess, readLocal } from '../file/read-local.ts';
-import { shortName } from './names.ts';
+import { shortName } from '../../../../../src/lib/names/short-name.ts';
+import { volumeNameAt } from '../../../../../src/lib/limits/declared-paths.ts';
 import type { Planning, ServicePlan, VolumePlan } from './plan-types.ts';
 import { systemPathOf } from './privileges.ts';
 import { isConfined, statLocal, type LocalStats } from '../file/confinement.ts';
@@ -113,7 +114,7 @@ function mountOf(
 export function anonymousVolume(service: string, path: string): VolumePlan {
   // Without slashes, so that no such source lies within another.
   const source = `${service}:${path.replaceAll('/', '|')}`;
-  return { name: shortName(`at${path}`), path, source, key: source, seed: null, isReadOnly: false };
+  return { name: volumeNameAt(path), path, source, key: source, seed: null, isReadOnly: false };
 }
 
 function bound(item: Field, path: string, planning: Planning): VolumePlan | MountedFile | string {
