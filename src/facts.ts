@@ -77,7 +77,7 @@ export type OneOffFact = {
 export type TookOneOff = Pick<OneOffFact, 'dyno' | 'name' | 'release'>;
 
 /**
- * Free space on a peer's disk. `trouble` is why the disk accepts no data: `full`, `read-only`, `failing` or `hung`.
+ * Free space on a peer's disk. `trouble` is why the disk accepts no data: `full`, `read-only`, `failing`, `hung` or `missing`.
  * Newer peers may report other values.
  */
 export type DiskFact = {

@@ -16,7 +16,7 @@ import { Tasks } from '../lib/waiting/tasks.ts';
 import { now } from '../peer/clock.ts';
 import { registerMeshEffects } from '../peer/mesh-effects.ts';
 import { PeerLoop } from '../peer/peer-loop.ts';
-import { loadSeed, openDataDir, type DataDir } from './data-dir.ts';
+import { keepSeed, loadSeed, openDataDir, type DataDir } from './data-dir.ts';
 import { describePeer } from './identity.ts';
 import { eraseIfDecided } from './joining/fresh-start.ts';
 import { takeNewIdentity } from './joining/join.ts';
@@ -26,6 +26,8 @@ import { listenable } from './network/ports.ts';
 import { openStoreAndMesh, type StoreAndMesh } from './store-and-mesh.ts';
 import { keepSnapshot } from './keep-snapshot.ts';
 import { HostSetbacks } from '../monitoring/notifications/host-setbacks.ts';
+
+const KEY_LOOK_MS = 60_000;
 
 /**
  * `leave`: hand all dynos over to other peers, stop the rest, and say goodbye.
@@ -112,6 +114,13 @@ export async function openContext(
       : arrivals.guard(event, handle, (op) => loop.state.fold.graph.awaited.has(op)),
   );
   chores.follow(loop.changes);
+  chores.keep({
+    name: "keep the host's key",
+    isDue: () => loop.state.own.disk?.trouble === undefined,
+    firstMs: KEY_LOOK_MS,
+    everyMs: KEY_LOOK_MS,
+    run: async () => (await keepSeed(dir, seed)) && log.warn('wrote the deleted key again'),
+  });
   keepSnapshot(parts, { ...options, ...storeAndMesh, loop, tasks });
   loop.perform('saveNaps', ({ naps }) => tasks.run('save naps', () => store.putRecord('naps', naps)));
   loop.perform('alarm', ({ fields, text }) => log.warn(fields, text));

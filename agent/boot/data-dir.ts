@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { access, constants, mkdir } from 'node:fs/promises';
+import { access, constants, mkdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { replaceFileSync } from '../../outside/replace.ts';
 import { PlatformError } from '../../src/errors.ts';
@@ -11,6 +11,7 @@ import { hasCode } from '../lib/files/system-calls.ts';
 import { mayChangeOwners } from '../lib/processes/capabilities.ts';
 import { keepSpare, readSpare, sparePath } from '../hosts/lib/spare-file.ts';
 import { noteKeyOrigin } from './joining/key-origin.ts';
+import { unlessMissing } from '../lib/files/disk.ts';
 
 /** Paths in a peer's data directory. */
 export type DataDir = {
@@ -88,6 +89,14 @@ async function makeFolder(path: string): Promise<void> {
 
 export function writeSeed(dir: string, seed: Uint8Array): void {
   replaceFileSync(join(dir, 'key'), `${Buffer.from(seed).toString('hex')}\n`);
+}
+
+/** Writes a deleted key again. An absent store means that the whole directory is going. */
+export async function keepSeed({ path, store }: DataDir, seed: Uint8Array): Promise<boolean> {
+  const has = async (file: string): Promise<boolean> => (await unlessMissing(stat(file))) !== null;
+  if ((await has(join(path, 'key'))) || !(await has(join(store, 'LOCK')))) return false;
+  writeSeed(path, seed);
+  return true;
 }
 
 /** Loads the peer's Ed25519 seed, or creates it on first start. The router process reads the same file. */

@@ -37,7 +37,8 @@ export async function openMirrors(parts: AsyncDisposableStack, agent: Earlier): 
   const { dir, loop, view, folders, dynos } = agent;
   const log = agent.log.child({ component: 'mirrors' });
   const admits = (from: PeerId, part: Omit<MirrorPart, 'copy'>): boolean =>
-    admitsFeed(view(), from, part, folders.held());
+    // A feed would make a deleted data directory again, or fill a bare mount point.
+    loop.state.own.disk?.trouble !== 'missing' && admitsFeed(view(), from, part, folders.held());
   let heldChanges = 0;
   const engine = await openMirrorEngine({
     ...agent,

@@ -16,7 +16,7 @@ const STATES: readonly (readonly [Tone, readonly string[]])[] = [
   ],
   ['good', ['connected']],
   ['warning', ['away', 'blocked', 'rolling', 'releasing']],
-  ['error', ['halted', 'crashing']],
+  ['error', ['halted', 'crashing', 'missing']],
   ['warning', ['relayed', 'changed', 'reconnecting', 'missed', 'partial', 'partly stopped', 'slow']],
   [
     'error',

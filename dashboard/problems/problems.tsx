@@ -71,7 +71,7 @@ function useProblems({ peers, apps, sees_cluster }: OverviewResource): Resource<
     ...peers.map(({ state, draining, runtime }) => `${state} ${draining} ${runtime}`),
     ...apps.map(({ state }) => state),
   ].join();
-  const doctor = useResource(sees_cluster ? '/kith/doctor' : null, {
+  const doctor = useResource(sees_cluster ? '/kith/doctor?polled=true' : null, {
     everyMs: 30_000,
     // Copies catch up soon after their host returns, which the overview does not show.
     firstPausesMs: [7_000, 7_000, 15_000],

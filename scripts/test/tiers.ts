@@ -115,7 +115,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'data/addons/postgres-restore',
     'browser/{data,files,protection,restore-cluster}',
     'cluster/{addons,addons-builtin,backups,copies,failover,live-copies,managed-servers,mixed-services,restic,rollback}',
-    'cluster/{bucket-restore,five-years,folder-backups,late-volumes,old-backups,server-setup,stolen-databases,test-restores,volumes}',
+    'cluster/{bucket-restore,five-years,folder-backups,late-volumes,missing-backups,old-backups,server-setup,stolen-databases,test-restores,volumes}',
     'docker/{dashboard-recovery,dead-agent,folders,freezer,managed-servers,visible-mounts,volume-links}',
     'docker/{everyday,restore}',
     'heroku-cli/addons',

@@ -72,6 +72,8 @@ export const BACKUP_SECRETS = { passphrase: 'backup passphrase', s3: 'backup s3 
 
 /** Makes and restores backups, on any peer. Methods that resolve with strings return notes for the user. */
 export interface Backups {
+  /** Records which backups are missing from their places. A slow place answers after this has returned. */
+  lookForMissing(): Promise<void>;
   readonly folders: FolderBackups;
   /** Corrects the region of a bucket whose server names another. It changes nothing in the target. */
   withRegion<Target extends BackupTarget>(target: Target): Promise<Target>;

@@ -267,6 +267,7 @@ export const NO_BACKUPS: Backups = {
     restore: noBackups,
     progress: async () => null,
   },
+  lookForMissing: () => Promise.resolve(),
   withRegion: (target) => Promise.resolve(target),
   prepare: noBackups,
   whyNoRestic: noBackups,

@@ -89,10 +89,10 @@ test('restic alone restores a backup, and doctor reports one that has vanished',
   rmSync(join(made.repository, 'snapshots', stored('snapshots').join()));
   writeNote('two');
   expect(await run()).toMatchObject({ error: null });
-  expect(JSON.stringify(await ash.call('/kith/doctor'))).toContain('failed its check');
+  expect(JSON.stringify(await ash.call('/kith/doctor'))).toContain('snapshot was deleted');
   writeNote('six');
   expect(await run()).toMatchObject({ error: null });
-  expect(JSON.stringify(await ash.call('/kith/doctor'))).not.toContain('failed its check');
+  expect(JSON.stringify(await ash.call('/kith/doctor'))).not.toContain('snapshot was deleted');
   const out = join(cluster.dir, 'out');
   execFileSync('restic', ['-r', made.repository, '--no-cache', 'restore', 'latest', '--target', out], {
     env: { ...process.env, RESTIC_PASSWORD: 'kith' },

@@ -41,6 +41,19 @@ async function watched() {
   return { sh, facts, watch, probe };
 }
 
+test.for(['rm -r data', 'rm -r data/store', 'mv data old; cp -a old data'])(
+  'refuses the next write after `%s`',
+  async (script) => {
+    await using dir = await tempDir();
+    const sh = (text: string) => execFileSync('sh', ['-ec', text], { cwd: dir.path });
+    sh('mkdir -p data/store; touch data/store/LOCK');
+    const watch = new DiskWatch(join(dir.path, 'data'), 'ash');
+    expect(await watch.look()).toBeNull();
+    sh(script);
+    expect((await watch.look())?.message).toContain('deleted, replaced or unmounted');
+  },
+);
+
 test.for([
   ['full', 'fallocate -l $(($(stat -fc "%a*%S" .) - 2000000)) ballast', 'rm ballast'],
   ['read-only', 'mount --bind -o ro . .', 'cd ..; umount -l volumes'],

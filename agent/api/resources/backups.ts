@@ -32,6 +32,8 @@ import { findCopy, presentOf } from './copies.ts';
 import { proofResource } from '../../../src/api/data/proof.ts';
 import { mustNotBeCutOff } from './evidence.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
+import { missingState } from '../../../src/api/data/why-vanished.ts';
+import { scheduledCopy } from '../../../src/ledger/backups/copies.ts';
 
 export const backupRoutes = [
   route(backupEndpoints.list, (request) => ok(visible(request))),
@@ -57,14 +59,18 @@ const SILENCE_MS = 3_600_000;
 
 function visible(request: ApiRequest): readonly BackupResource[] {
   const view = request.view();
+  const peers = request.api.localPeer.peers();
   const { role, scopes } = request.caller;
   return view.backups.runs
     .toSorted((a, b) => b.at - a.at)
     .flatMap((run) => {
       const schedule = view.backups.schedules.get(run.schedule);
-      return schedule !== undefined && seesBackupsOf(request, schedule)
-        ? [backupResource(view, schedule, run, role === 'admin' && scopes.includes('global'))]
-        : [];
+      if (schedule === undefined || !seesBackupsOf(request, schedule)) return [];
+      const { file } = run;
+      return {
+        ...backupResource(view, schedule, run, role === 'admin' && scopes.includes('global')),
+        ...(file && missingState(view, peers, scheduledCopy({ schedule, run, file }))),
+      };
     });
 }
 

@@ -138,6 +138,8 @@ async function doctor(request: ApiRequest): Promise<Reply<DoctorResource>> {
     openSteps(request),
     lookAtSilentHosts(request),
     api.appAges?.fresh(),
+    // A look may wake a backup disk, which an open dashboard must not do.
+    request.query()['polled'] === 'true' ? null : api.backups.lookForMissing(),
   ]);
   const showsRecipients = request.caller.role === 'admin' && request.caller.scopes.includes('global');
   const sight = {

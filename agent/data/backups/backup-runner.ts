@@ -13,12 +13,11 @@ import { isPointSchedule, pointSchedules } from '../../../src/ledger/backups/poi
 import { isNoSpace } from '../../lib/files/no-space.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
-import { removeExpired, tidyRepository } from './after-backup.ts';
 import { storageOf } from './backup-files.ts';
 import { blobGaps } from './cluster-archive.ts';
 import { FileWatches } from './cluster/file-watches.ts';
 import { ClusterSnapshots, type RunSchedule } from './cluster/snapshot-cluster.ts';
-import { makeBackup, type MadeBackup } from './make-backup.ts';
+import type { MadeBackup } from './make-backup.ts';
 import { type BackupParts, POSTGRESQL_SERVICE, isAnyHostOff, isPeerAlive, mustBeWritable } from './parts.ts';
 import { makeSnapshot } from './restic/make-snapshot.ts';
 import type { Repository } from './restic/repository-files.ts';
@@ -58,6 +57,7 @@ export class BackupRunner {
   readonly #parts: BackupParts;
   readonly #runOther: RunSchedule;
   readonly #tryListing: RunSchedule;
+  readonly #findMissing: RunSchedule;
   readonly #targets: TargetChecks;
   readonly #archives = new Semaphore(1);
   readonly #restics = new Semaphore(RESTICS_MAX);
@@ -66,7 +66,13 @@ export class BackupRunner {
   readonly #subjects = new Map<string, Semaphore>();
 
   /** @param runOther runs a schedule now, on the host that suits it */
-  constructor(parts: BackupParts, runOther: RunSchedule, tryListing: RunSchedule = () => Promise.resolve()) {
+  constructor(
+    parts: BackupParts,
+    runOther: RunSchedule,
+    tryListing: RunSchedule = () => Promise.resolve(),
+    findMissing: RunSchedule = () => Promise.resolve(),
+  ) {
+    this.#findMissing = findMissing;
     this.#tryListing = tryListing;
     this.#runOther = runOther;
     this.#parts = parts;
@@ -163,6 +169,10 @@ export class BackupRunner {
     const [op = null] = await localPeer.command({ type: 'backup.run', outcome }, BY_KITH);
     job.finish();
     if (file !== null) await this.#tryListing(schedule);
+    const { removeExpired, tidyRepository } = await import('./after-backup.ts');
+    // Retention must count only the backups that exist. An app may be stopped for a restore point meanwhile.
+    const looked = this.#findMissing(schedule);
+    if (noTarget === null && point === undefined) await looked;
     await removeExpired(parts, schedule, noTarget === null);
     // An app may be stopped until this returns. The next scheduled run prunes and checks.
     if ((point !== undefined || isPointSchedule(schedule)) && file !== null) return op;
@@ -176,6 +186,7 @@ export class BackupRunner {
   async #make({ schedule, repository, job, isManual }: Order, hasTarget: boolean): Promise<MadeBackup> {
     const parts = this.#parts;
     const { target, subject } = schedule;
+    const { makeBackup } = await import('./make-backup.ts');
     job.signal.throwIfAborted();
     if (exportsKeys(schedule)) mustKeepKeysSafe(parts.localPeer.view(), schedule.passphrase);
     job.report(0, null);

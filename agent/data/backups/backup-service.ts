@@ -46,6 +46,7 @@ const request = z.discriminatedUnion('do', [
     volumes: z.array(z.object({ app: idShape<AppId>(), volume: idShape<VolumeId>() })),
     step: z.enum(['before', 'during', 'after', 'save', 'renew', 'end']),
   }),
+  z.object({ do: z.literal('look'), place: z.string() }),
   z.object({ do: z.literal('restic') }),
   z.object({ do: z.literal('running') }),
   z.object({ do: z.literal('cancel'), schedule: z.string() }),

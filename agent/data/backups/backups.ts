@@ -54,19 +54,21 @@ import type { Load } from '../../../src/interfaces/addon-provider.ts';
 import type { DumpCopy, SavedCopy } from '../../../src/ledger/backups/copy-types.ts';
 import { downloadCopy } from './copies/download-copy.ts';
 import { findSource, packedMirror } from './copies/read-copy.ts';
-import { restoreHere, restoreVolume } from './copies/restore-volume.ts';
 import { Recoveries } from './recoveries.ts';
-import { undeleteBackups } from './sites/undelete-backups.ts';
 import type { UndeletionResource } from '../../../src/api/data/backup.ts';
 import type { Proof } from '../../../src/ledger/backups/proof-types.ts';
-import { inspectArchive } from './test-restores/find-damage.ts';
 import { Proofs } from './test-restores/proofs.ts';
 import type { AgentFolderBackups } from './host-folders/folder-backups.ts';
 import { listTarget } from './cluster/search-target.ts';
 import { isSpared } from '../../../src/ledger/backups/spared-targets.ts';
+import type { PresenceWatch } from './presence-watch.ts';
+import { unlessLate } from '../../lib/waiting/unless-late.ts';
 
 /** Time for another peer's op to arrive. */
 const ARRIVAL_MS = 10_000;
+/** A user is waiting. */
+const LOOK_MS = 3_000;
+const TICK_MS = 30_000;
 
 export class AgentBackups implements Backups {
   readonly restores: ClusterRestores;
@@ -75,6 +77,7 @@ export class AgentBackups implements Backups {
   readonly #runner: BackupRunner;
   readonly #recoveries: Recoveries;
   readonly #proofs: Proofs;
+  #presence: Promise<PresenceWatch> | undefined;
 
   constructor(parts: BackupParts) {
     this.#parts = parts;
@@ -85,6 +88,7 @@ export class AgentBackups implements Backups {
       parts,
       (schedule) => dispatchBackup(parts, this.#runner, schedule, true),
       (schedule) => this.#proofs.tryListing(schedule),
+      async ({ target }) => (await this.#watch()).look(target),
     );
     this.folders = this.#runner.folders;
   }
@@ -92,6 +96,12 @@ export class AgentBackups implements Backups {
   serve(): void {
     serveStream(this.#parts.mesh, backupService, (request) => this.#answer(request));
     this.folders.serve();
+    this.#parts.chores.keep({
+      name: 'look for missing backups',
+      isDue: () => this.#parts.localPeer.view().backups.runs.length > 0,
+      everyMs: TICK_MS,
+      run: async () => (await this.#watch()).tick(),
+    });
     dropLeftovers(this.#parts).catch((err: unknown) =>
       this.#parts.log.warn({ err }, 'failed to remove what a killed backup left'),
     );
@@ -101,6 +111,10 @@ export class AgentBackups implements Backups {
   work(duty: Duty, signal: AbortSignal): Promise<void> {
     if (duty.kind === 'proof') return this.#proofs.watch(signal);
     return watchSchedule(this.#parts, this.#runner, duty, signal);
+  }
+
+  async lookForMissing(): Promise<void> {
+    await unlessLate((await this.#watch()).lookEverywhere(LOOK_MS), LOOK_MS);
   }
 
   async withRegion<Target extends BackupTarget>(target: Target): Promise<Target> {
@@ -183,8 +197,9 @@ export class AgentBackups implements Backups {
     return destroyBackup(this.#parts, backup);
   }
 
-  undelete(site: string): Promise<UndeletionResource> {
-    return undeleteBackups(this.#parts, site);
+  async undelete(site: string): Promise<UndeletionResource> {
+    const { undeleteBackups } = await import('./sites/undelete-backups.ts');
+    return await undeleteBackups(this.#parts, site);
   }
 
   async restoreDatabase(copy: SavedCopy | DumpCopy, addon: Addon, load: Load): Promise<readonly string[]> {
@@ -202,8 +217,9 @@ export class AgentBackups implements Backups {
     return [];
   }
 
-  restoreVolume(source: DataSource, ref: VolumeRef, path: string | null): Promise<void> {
-    return restoreVolume(this.#parts, source, ref, path);
+  async restoreVolume(source: DataSource, ref: VolumeRef, path: string | null): Promise<void> {
+    const { restoreVolume } = await import('./copies/restore-volume.ts');
+    await restoreVolume(this.#parts, source, ref, path);
   }
 
   recover(recovery: VolumeRecovery): Promise<readonly string[]> {
@@ -271,6 +287,8 @@ export class AgentBackups implements Backups {
       const { app, volume, isRepeat = false, parent } = asked;
       return { reply: await snapshotHere(parts, repository, { app, volume, isRepeat }, parent, job) };
     }
+    if (asked.do === 'look')
+      return { reply: await (await this.#watch()).lookHere(asked.place).then(() => null) };
     if (asked.do === 'restic') return { reply: await resticVersion() };
     if (asked.do === 'running') return { reply: this.#runner.running.here() };
     if (asked.do === 'cancel') return { reply: this.#runner.running.cancelHere(asked.schedule) };
@@ -282,6 +300,7 @@ export class AgentBackups implements Backups {
         typeof from === 'string'
           ? await this.#arrived(() => findSource(parts, from))
           : ({ kind: 'upload', ...from } as const);
+      const { restoreHere } = await import('./copies/restore-volume.ts');
       await restoreHere(parts, source, { app, volume }, path);
       return { reply: null };
     }
@@ -298,10 +317,19 @@ export class AgentBackups implements Backups {
       storedBackups(parts.localPeer.view()).find(({ run }) => run.id === asked.run),
     );
     if (asked.do === 'prove') return { reply: await this.#proofs.testHere({ ...asked, backup }) };
-    if (asked.do === 'inspect') return { reply: await inspectArchive(parts, backup) };
+    if (asked.do === 'inspect') {
+      const { inspectArchive } = await import('./test-restores/find-damage.ts');
+      return { reply: await inspectArchive(parts, backup) };
+    }
     if (asked.do === 'read') return { reply: null, out: await serveBackup(parts, backup) };
     await removeBackupFile(parts, backup);
     return { reply: null };
+  }
+
+  #watch(): Promise<PresenceWatch> {
+    return (this.#presence ??= import('./presence-watch.ts').then(
+      (loaded) => new loaded.PresenceWatch(this.#parts),
+    ));
   }
 
   #schedule(id: string): Promise<BackupSchedule> {

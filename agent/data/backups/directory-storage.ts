@@ -45,6 +45,8 @@ type Options = {
   readonly peer?: string;
   /** Whether to leave the unfinished files of other hosts alone. */
   readonly isSpared?: () => boolean;
+  /** Throws if nothing may be written now. */
+  readonly mustAccept?: () => void;
   /** For a directory that needs no marker: its free bytes. */
   readonly room?: () => Promise<number | null>;
 };
@@ -58,8 +60,10 @@ export class DirectoryStorage implements BackupStorage {
   readonly #isSpared: Options['isSpared'];
   readonly #mark: string;
   readonly #room: Options['room'];
+  readonly #mustAccept: Options['mustAccept'];
 
-  constructor(path: string, { peer = '', room, calls, isSpared }: Options = {}) {
+  constructor(path: string, { peer = '', room, calls, isSpared, mustAccept }: Options = {}) {
+    this.#mustAccept = mustAccept;
     this.#isSpared = isSpared;
     this.#calls = calls ?? helperCalls(path);
     this.#isShared = calls === undefined;
@@ -140,6 +144,7 @@ export class DirectoryStorage implements BackupStorage {
   }
 
   async write(path: string, chunks: Content, bytes: number = Infinity): Promise<void> {
+    this.#mustAccept?.();
     await this.check();
     let hasSourceFailed = false;
     async function* steps(): Chunks {

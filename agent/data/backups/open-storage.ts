@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { BACKUP_SECRETS } from '../../../src/interfaces/backups.ts';
 import type { BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
-import { FLOOR_MIB } from '../../../src/lib/limits/disk-need.ts';
+import { FLOOR_MIB, lacksDataDirectory } from '../../../src/lib/limits/disk-need.ts';
 import { DirectoryStorage, roomIn } from './directory-storage.ts';
 import type { BackupParts } from './parts.ts';
 import type { Bucket } from './s3-request.ts';
@@ -10,6 +10,7 @@ import { SiteClient } from './sites/site-client.ts';
 import type { BackupStorage } from './storage.ts';
 import { DIRECT_CALLS } from './folder-helper/file-calls.ts';
 import { isSpared } from '../../../src/ledger/backups/spared-targets.ts';
+import { PlatformError } from '../../../src/errors.ts';
 
 /** Call it on the target's host, if the target has one. */
 export function openStorage(
@@ -22,6 +23,7 @@ export function openStorage(
   if (target.type === 'peer')
     return new DirectoryStorage(join(dir.path, 'backups'), {
       calls: DIRECT_CALLS,
+      mustAccept: () => mustHaveDataDirectory(parts),
       room: () => roomIn(DIRECT_CALLS, dir.path, FLOOR_MIB),
     });
   if (target.type === 'directory')
@@ -30,6 +32,13 @@ export function openStorage(
       isSpared: () => isSpared(localPeer.view(), target),
     });
   return new S3Storage(bucketOf(parts, target, signal));
+}
+
+function mustHaveDataDirectory({ localPeer, name }: BackupParts): void {
+  if (!lacksDataDirectory(localPeer.peers().find(({ peer }) => peer === localPeer.self)?.facts?.disk)) return;
+  throw new PlatformError('conflict', `The data directory of "${name}" is missing`, {
+    hint: 'See `kith doctor`',
+  });
 }
 
 export function bucketOf(

@@ -29,6 +29,7 @@ import type { Runtime } from '../../../src/interfaces/runtime.ts';
 import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
 import { mustFindApp } from '../../../src/api/app.ts';
 import { mustFindVolume } from '../../../src/api/data/volume.ts';
+import type { Chores } from '../../lib/chores/chores.ts';
 
 export type Chunks = AsyncIterable<Uint8Array>;
 
@@ -53,6 +54,7 @@ export type BackupParts = {
   readonly blobs: Blobs;
   readonly siteLinks: SiteLinks;
   readonly setbacks: Setbacks;
+  readonly chores: Pick<Chores, 'keep'>;
   readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve' | 'probePort'>;
   readonly store: Pick<Store, 'all'>;
   readonly keys: {

@@ -14,6 +14,7 @@ import type { Mirrors } from '../../../src/interfaces/mirrors.ts';
 import { backOffMs, NO_JITTER, type BackOff } from '../../../src/back-off.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import type { PeerId } from '../../../src/ids.ts';
+import { lacksDataDirectory } from '../../../src/lib/limits/disk-need.ts';
 
 type Parts = PlannerParts & {
   readonly backups: Backups;
@@ -41,9 +42,12 @@ export async function applyPolicy(parts: Parts, duty: Duty, signal: AbortSignal)
       .peers()
       .flatMap(({ peer, verdict, facts }) => (verdict === 'alive' && facts?.draining === true ? peer : []));
   const settleMs = SETTLE_FACTOR * config.steadyMs;
+  const countLost = (): number =>
+    localPeer.peers().filter(({ facts }) => lacksDataDirectory(facts?.disk)).length;
   let drainedSince = new Map<PeerId, number>();
   for (let quietLooks = 1; !signal.aborted;) {
     const [{ known, apps }, alive] = [localPeer.view(), countAlive()];
+    const lost = countLost();
     const now = performance.now();
     drainedSince = new Map(draining().map((peer) => [peer, drainedSince.get(peer) ?? now]));
     const newDrains = [...drainedSince].flatMap(([peer, since]) => (now - since < settleMs ? peer : []));
@@ -59,7 +63,10 @@ export async function applyPolicy(parts: Parts, duty: Duty, signal: AbortSignal)
     else setbacks.succeeded(duty);
     await pause(BETWEEN_MS + BETWEEN_MS_PER_APP * apps.size, signal);
     const hasChanged = (): boolean =>
-      localPeer.view().known !== known || countAlive() !== alive || draining().length !== drainedSince.size;
+      localPeer.view().known !== known ||
+      countAlive() !== alive ||
+      countLost() !== lost ||
+      draining().length !== drainedSince.size;
     const hasNews = await localPeer.when(hasChanged, {
       withinMs: lookAfterMs(findings, quietLooks),
       signal,

@@ -4,7 +4,7 @@
  * if the disk is in doubt, or has written 1,000 times as much anyway.
  */
 import { randomBytes } from 'node:crypto';
-import { constants, open, readFile, realpath, rmdir, statfs } from 'node:fs/promises';
+import { constants, open, readFile, realpath, rmdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Child, NO_DEADLINE } from '../../../outside/run.ts';
 import { mountOf, parseMounts, type Mount } from '../../../src/dynos/folders/mount-table.ts';
@@ -26,11 +26,15 @@ const MOUNT_EVERY_LOOKS = 20;
 /** libuv has no name for EUCLEAN and EBADMSG, which file systems return for damage, nor for ESTALE and EDQUOT. */
 const FAILING_ERRNOS = [-117, -74, -116];
 const EDQUOT = -122;
+const MISSING: DiskSight = { tag: 'refused', trouble: 'missing' };
 
 export class DiskProbe {
   health: DiskHealth = SOUND_DISK;
   room: DiskRoom | null = null;
   readonly #dir: string;
+  readonly #anchor: string;
+  /** The device and inode that the anchor had at first. */
+  #identity: string | undefined;
   #mount: Mount | undefined;
   #isReadOnly = false;
   #counters: DeviceCounters | null = null;
@@ -39,7 +43,9 @@ export class DiskProbe {
   #isProbing = false;
   #isChildWaiting = false;
 
-  constructor(dir: string) {
+  /** @param anchor a path that keeps its inode for as long as the agent runs */
+  constructor(dir: string, anchor: string = dir) {
+    this.#anchor = anchor;
     this.#dir = dir;
   }
 
@@ -66,6 +72,16 @@ export class DiskProbe {
     } finally {
       this.#isProbing = false;
     }
+  }
+
+  /** Open files still take writes after their folder is gone, and new ones would land in a bare mount point. */
+  async isInPlace(): Promise<boolean> {
+    const found = await unlessMissing(stat(this.#anchor, { bigint: true }));
+    const identity = found === null ? undefined : `${found.dev} ${found.ino}`;
+    this.#identity ??= identity;
+    if (identity === this.#identity) return true;
+    this.#see(MISSING);
+    return false;
   }
 
   async measure(): Promise<void> {
@@ -100,6 +116,7 @@ export class DiskProbe {
   }
 
   async #probe(writes: boolean): Promise<DiskSight> {
+    if (!(await this.isInPlace())) return MISSING;
     const { last, times } = this.health;
     if (writes || last !== 'sound' || times % MOUNT_EVERY_LOOKS === 0) await this.#findMount();
     await this.measure();

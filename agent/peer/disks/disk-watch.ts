@@ -33,7 +33,8 @@ export class DiskWatch {
   constructor(dir: string, host: string) {
     this.#dir = dir;
     this.#host = host;
-    this.#data = new DiskProbe(dir);
+    // The store holds its lock open, so no new file can get that inode.
+    this.#data = new DiskProbe(dir, join(dir, 'store', 'LOCK'));
   }
 
   watch(
@@ -63,7 +64,7 @@ export class DiskWatch {
 
   /** @returns the error that currently prevents writes to the ledger, or null */
   async look(): Promise<ErrorRecord | null> {
-    if (this.#data.health.fault === null) await this.#data.measure();
+    if (this.#data.health.fault === null && (await this.#data.isInPlace())) await this.#data.measure();
     return this.#tell();
   }
 
@@ -111,6 +112,12 @@ export class DiskWatch {
         code: 'disk_full',
         message: `${found} (data directory "${this.#dir}")`,
         hint: `Free some space on "${this.#host}", or use another host`,
+      };
+    if (trouble === 'missing')
+      return {
+        code: 'disk_full',
+        message: `Cannot write: the data directory of "${this.#host}" ("${this.#dir}"), or its folder store/, was deleted, replaced or unmounted`,
+        hint: 'See `kith doctor`. Use another host in the meantime',
       };
     return {
       code: 'disk_full',

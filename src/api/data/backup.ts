@@ -44,8 +44,8 @@ type About = {
 export type BackupResource = About & {
   readonly id: string;
   readonly schedule: string;
-  /** A `partial` backup can be restored, but lacks some data or did not reach its target. An `unreachable` one is on a removed host. */
-  readonly status: 'succeeded' | 'partial' | 'failed' | 'unreachable';
+  /** A `partial` backup can be restored, but lacks some data or did not reach its target. An `unreachable` one is on a removed host, and a `missing` one is not in its place. */
+  readonly status: 'succeeded' | 'partial' | 'failed' | 'unreachable' | 'missing';
   readonly error: string | null;
   /** Present if files kept changing while they were read. Only an admin gets their names. */
   readonly note?: string;

@@ -10,6 +10,7 @@ import { CURRENT_MS, mirrorStatus } from '../../lib/reports/mirror-status.ts';
 import { aboutBackup, isOnRemovedHost, type BackupResource } from './backup.ts';
 import { isoTime } from '../time.ts';
 import { followCommand } from '../../lib/databases/servers.ts';
+import { missingState } from './why-vanished.ts';
 
 type About = Pick<BackupResource, 'type' | 'app' | 'subject' | 'subject_name' | 'location'>;
 
@@ -69,8 +70,16 @@ export function copyResource(view: View, present: Present, copy: RecordedCopy): 
   };
   if (!isSaved(copy)) return { ...common, kind: copy.kind, ...followingState(view, present, copy) };
   const away = isOnRemovedHost(view, copy.peer) ? 'unreachable' : null;
+  const lost = missingState(view, present.peers, copy);
   if (copy.kind !== 'scheduled')
-    return { ...common, kind: copy.kind, status: away ?? 'succeeded', error: null, bytes: copy.bytes };
+    return {
+      ...common,
+      kind: copy.kind,
+      status: away ?? 'succeeded',
+      error: null,
+      bytes: copy.bytes,
+      ...lost,
+    };
   const {
     run: { error },
     file: { restic, bytes },
@@ -82,6 +91,7 @@ export function copyResource(view: View, present: Present, copy: RecordedCopy): 
     status: away ?? (error === null ? 'succeeded' : 'partial'),
     error,
     bytes,
+    ...lost,
   };
 }
 

@@ -17,6 +17,7 @@ import type { SurvivalAnswer } from './inventory-types.ts';
 import { hostnamesOf, type Networks } from './target-networks.ts';
 import { isApartFromHost, mediumOfCopy } from '../../ledger/backups/media.ts';
 import { hasClusterBackup } from '../../ledger/backups/partial-targets.ts';
+import { whyVanished } from '../data/why-vanished.ts';
 
 export type Survey = Scene & {
   readonly networks: Networks;
@@ -151,7 +152,14 @@ function best(
       },
     ];
   });
-  const [found] = answers.sort((a, b) => rankOf(a) - rankOf(b));
+  const lost = holding.vanished
+    .filter((copy) => judge(copy) !== null)
+    .slice(0, 1)
+    .map((copy): SurvivalAnswer => ({
+      verdict: 'no',
+      text: `${describeCopy(survey, copy)}, but ${whyVanished(survey.view, survey.peers, copy)}`,
+    }));
+  const [found] = [...lost, ...answers].sort((a, b) => rankOf(a) - rankOf(b));
   return (
     found ??
     (holding.store === null && holding.hostFolder === undefined ? FOREIGN : { verdict: 'no', text: lack })

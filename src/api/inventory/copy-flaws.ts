@@ -1,4 +1,4 @@
-import { activeBackupSchedules } from '../../ledger/backups/backup-duties.ts';
+import { activeBackupSchedules, backupRunsOf } from '../../ledger/backups/backup-duties.ts';
 import { failedCheck } from '../../ledger/backups/failed-backups.ts';
 import type { StoredBackup } from '../../ledger/backups/stored-backups.ts';
 import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
@@ -16,6 +16,7 @@ export const FLAWS = {
   unrestorable: 'its test restore failed',
   unrenewed: 'no schedule renews it',
   unreachable: 'that host is not reachable',
+  failing: 'the latest attempt failed',
   overdue: 'the next one is overdue',
   behind: 'it has fallen behind',
   incomplete: 'it lacks some files',
@@ -54,7 +55,9 @@ function backupFlaw({ view, now }: Scene, { store }: Held, { schedule, run }: St
   if (!isActive || isLeftOut === true) return 'unrenewed';
   // A wrong clock dated it, so its age is unknown.
   if (run.at - now > LATE_MS) return 'overdue';
-  if (now - run.at <= LATE_MS) return null;
+  const [last] = backupRunsOf(view, schedule.id);
+  const failure = last?.file === null && last.serial > run.serial ? 'failing' : null;
+  if (now - run.at <= LATE_MS) return failure;
   const dueAt = nextTick(parseSchedule(schedule.cron, schedule.zone), run.at) ?? Infinity;
-  return now - dueAt > LATE_MS ? 'overdue' : null;
+  return now - dueAt > LATE_MS ? 'overdue' : failure;
 }

@@ -14,6 +14,7 @@ import { ownedVolumes } from '../data/volume.ts';
 import { ENGINE_NAMES } from '../servers/engines.ts';
 import type { Scene } from '../survival/app-losses.ts';
 import { usableCopies } from '../survival/host-losses.ts';
+import { whyVanished } from '../data/why-vanished.ts';
 
 export type HeldCopy = Exclude<RecordedCopy, { kind: 'trash' }>;
 
@@ -32,6 +33,8 @@ export type Holding = {
   readonly hostFolder?: string;
   /** Its complete copies, newest first. */
   readonly copies: readonly HeldCopy[];
+  /** The copies that are no longer in their place, newest first. */
+  readonly vanished: readonly HeldCopy[];
 };
 
 /** What the three answers need. A host folder may have no app. */
@@ -55,7 +58,7 @@ export function holdingsOf(scene: Scene): readonly Holding[] {
           addon: null,
           store,
           sharesStore: false,
-          copies: held(scene, copies, createdAt),
+          ...held(scene, copies, createdAt),
         },
       ];
     const addons = addonsOn(view, ENGINE_NAMES[server.engine].provider, app.id);
@@ -89,7 +92,7 @@ export function folderHolding(scene: Scene, name: string): Held {
     store: null,
     sharesStore: false,
     hostFolder: name,
-    copies: held(scene, saved, 0),
+    ...held(scene, saved, 0),
   };
 }
 
@@ -103,15 +106,22 @@ function database(
   const app = scene.view.apps.get(addon.app);
   if (app === undefined || app.destroyed || state !== 'provisioned') return [];
   const dumps = copiesOf(scene.view, { type: 'database', app: app.id, addon: id }, scene);
-  return [{ id, name, app, addon, ...where, copies: held(scene, [...ofServer, ...dumps], createdAt) }];
+  return [{ id, name, app, addon, ...where, ...held(scene, [...ofServer, ...dumps], createdAt) }];
 }
 
-/** Leaves out backups from before the data existed, and copies whose host or site was removed. */
-function held({ view }: Scene, copies: readonly RecordedCopy[], createdAt: number): readonly HeldCopy[] {
-  return copies
+/** Leaves out backups from before the data existed, and copies whose site was removed. */
+function held(
+  { view, peers }: Scene,
+  copies: readonly RecordedCopy[],
+  createdAt: number,
+): Pick<Holding, 'copies' | 'vanished'> {
+  const all = copies
     .filter((copy) => copy.kind !== 'trash')
     .filter((copy) => !isSaved(copy) || copy.at >= createdAt)
-    .filter(({ peer }) => peer === null || view.members.get(peer)?.state === 'member')
     .filter(({ location }) => location.type !== 'site' || findBackupSite(view, location.name) !== undefined)
     .sort((a, b) => (b.at ?? 0) - (a.at ?? 0));
+  const vanished = all.filter((copy) => whyVanished(view, peers, copy) !== null);
+  const isOnMember = ({ peer }: HeldCopy): boolean =>
+    peer === null || view.members.get(peer)?.state === 'member';
+  return { copies: all.filter((copy) => isOnMember(copy) && !vanished.includes(copy)), vanished };
 }

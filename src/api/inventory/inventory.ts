@@ -131,7 +131,7 @@ function folderData(survey: Survey, app: AppRef, name: string): DataResource {
     ...(command !== null && { add_command: command }),
   } as const;
   const deadHost = folderAfterDeadHost(survey, holding);
-  if (holding.copies.length > 0) return { ...data, dead_host: deadHost };
+  if (holding.copies.length + holding.vanished.length > 0) return { ...data, dead_host: deadHost };
   const lack =
     folderSchedules(view).length > 0 ? 'no backup yet' : 'no backup of the cluster with restic is scheduled';
   const none: SurvivalAnswer = { verdict: 'no', text: isOn ? lack : 'its backups are off' };

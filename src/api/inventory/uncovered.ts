@@ -46,6 +46,7 @@ export function awaitsFirstBackup({ view, now }: Scene, { app, addon, store }: H
     if (without.some((each) => each.app === store.app.id && each.name === volume.name)) return false;
     const [last] = backupRunsOf(view, id);
     if (last === undefined) return true;
+    if (last.missing !== undefined) return false;
     if (last.peer === writerOf(volume) && diesWithHost(last.medium)) return false;
     // On a lone host, only the next backup of the cluster covers new data.
     if (subject.type !== 'cluster' || hasFailed || last.error !== null || last.at >= createdAt) return false;
@@ -61,7 +62,12 @@ export function awaitedSchedule(scene: Scene, holding: Holding): BackupSchedule 
     const [last] = backupRunsOf(scene.view, id);
     const isLeftOut = without.some(({ app, name }) => app === store?.app.id && name === store.volume.name);
     return (
-      !isEnded && !isLeftOut && target.type !== 'peer' && last?.error == null && !diesWithHost(last?.medium)
+      !isEnded &&
+      !isLeftOut &&
+      target.type !== 'peer' &&
+      last?.error == null &&
+      last?.missing === undefined &&
+      !diesWithHost(last?.medium)
     );
   });
 }

@@ -16,6 +16,7 @@ import { hostCount } from './live-copy.ts';
 import type { CopyElsewhere, DataLoss, HostLoss } from './loss-types.ts';
 import { addonsOn } from '../../data/databases/redis/extra-servers.ts';
 import { isApartFromHost, mediumOfCopy } from '../../ledger/backups/media.ts';
+import { whyVanished } from '../data/why-vanished.ts';
 
 /**
  * Answers "what do I lose if this host dies now?" for each running host, sorted by name. Apps that would keep serving
@@ -119,7 +120,7 @@ function isUsable(
 
 /** Prefers a copy that can be read now. A working history ranks next to a follower. */
 function newestElsewhere(
-  { view, running, now }: Scene,
+  { view, peers, running, now }: Scene,
   host: PeerId,
   copies: readonly RecordedCopy[],
 ): CopyElsewhere | null {
@@ -127,6 +128,7 @@ function newestElsewhere(
     const { peer, at } = copy;
     if (copy.kind === 'trash' || (peer === host && !isApartFromHost(mediumOfCopy(copy)))) return [];
     if (peer !== null && view.members.get(peer)?.state !== 'member') return [];
+    if (whyVanished(view, peers, copy) !== null) return [];
     return [
       {
         kind: isSaved(copy) ? 'backup' : copy.kind,

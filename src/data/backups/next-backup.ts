@@ -25,7 +25,9 @@ export function nextBackup(
   if (last === undefined || last.at > now + AHEAD_MS_MAX) return 'due';
   if ((nextTick(times, last.at) ?? Infinity) <= now) return 'due';
   const retryAt = last.at + (RETRY_MS[last.attempts] ?? Infinity);
-  return last.error !== null && retryAt <= now ? 'retry' : 'wait';
+  // A disk that is away returns with its backups, so only a deleted one needs a replacement.
+  const isDeleted = last.missing !== undefined && last.missing !== 'away';
+  return (last.error !== null || isDeleted) && retryAt <= now ? 'retry' : 'wait';
 }
 
 /** Limits the frequency, because each backup adds to the ledger for ever. */

@@ -47,7 +47,10 @@ export function planRecovery(
   const backup =
     copies
       .filter(isSaved)
-      .find((copy) => isReachable(present, copy.peer) && (asked.backup !== null || !mayLack(copy))) ?? null;
+      .find(
+        (copy) =>
+          isReachable(present, copy.peer) && (asked.backup !== null || !(mayLack(copy) || isMissing(copy))),
+      ) ?? null;
   const { peer = null, at = null } = copies.find(({ kind }) => kind === 'live') ?? {};
   const holder = peer === null ? undefined : view.members.get(peer);
   if (holder?.state !== 'member') return { tag: 'backup', backup };
@@ -100,4 +103,8 @@ function latestInstant(at: number, now: number): number {
 
 function isInherited(copy: SavedCopy): boolean {
   return copy.kind === 'scheduled' && copy.stored.schedule.isInherited === true;
+}
+
+function isMissing(copy: SavedCopy): boolean {
+  return copy.kind === 'scheduled' && copy.stored.run.missing !== undefined;
 }

@@ -18,6 +18,7 @@ import { schedulesOf } from '../../ledger/protection/opt-outs.ts';
 import { homeOf } from '../../ledger/volumes/home-of.ts';
 import { isInClusterBackup } from '../../ledger/backups/cluster-cover.ts';
 import { snapshotSize } from '../../lib/limits/size-guesses.ts';
+import { lacksDataDirectory } from '../../lib/limits/disk-need.ts';
 
 /**
  * The hosts for a volume's backups. There is a second while the first is drained, because a drain may end with a removal.
@@ -59,8 +60,9 @@ function backupHost(
     const host = liveHost(sight, known);
     const hasFailed = backupRunsOf(view, current.id)[0]?.error != null;
     if (
-      !hasFailed ||
-      (host?.disk !== undefined && fitsNextBackup(view, current, host.disk, sight.bytesOf(owned)))
+      !lacksDataDirectory(host?.disk) &&
+      (!hasFailed ||
+        (host?.disk !== undefined && fitsNextBackup(view, current, host.disk, sight.bytesOf(owned))))
     )
       return known;
   }

@@ -140,7 +140,9 @@ function scheduleAt(
 function hasOwnBackup(view: View, subject: DataSubject): boolean {
   return schedulesOf(view, subject).some(
     ({ id, isInherited, isEnded }) =>
-      isInherited !== true && !isEnded && backupRunsOf(view, id).some(({ error }) => error === null),
+      isInherited !== true &&
+      !isEnded &&
+      backupRunsOf(view, id).some(({ error, missing }) => error === null && missing === undefined),
   );
 }
 
@@ -180,7 +182,8 @@ function* replacedBackups(
         .filter((each) => isBesideData(schedule) || !isBesideData(each))
         .some((each) => {
           const newer = runsOf(each).filter(
-            ({ at, error, point }) => error === null && point === undefined && at > run.at,
+            ({ at, error, point, missing }) =>
+              error === null && missing === undefined && point === undefined && at > run.at,
           );
           // Hourly runs and backups by hand replace no week.
           const days = Math.min(daysKept(schedule), daysKept(each));

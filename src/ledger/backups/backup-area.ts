@@ -4,6 +4,7 @@ import { backupDuties } from './backup-duties.ts';
 import type { BackupBody, BackupCommand } from './backup-types.ts';
 import {
   scheduleBackup,
+  recordAbsences,
   recordBackup,
   recordCheck,
   recordProof,
@@ -26,6 +27,7 @@ export const backupArea: Area<BackupBody, BackupCommand> = {
     'backup.proof': fold,
     'backup.cluster-proof': fold,
     'backup.spare': fold,
+    'backup.missing': fold,
     'restic.schedule': fold,
     'restic.run': fold,
     'restic.check': fold,
@@ -36,6 +38,7 @@ export const backupArea: Area<BackupBody, BackupCommand> = {
     'backup.forget': { home: anywhere, decide: forgetBackup },
     'backup.proof': { home: anywhere, decide: recordProof },
     'backup.spare': { home: anywhere, decide: spareTargets },
+    'backup.missing': { home: anywhere, decide: recordAbsences },
     'restic.check': { home: anywhere, decide: recordCheck },
   },
   duties: backupDuties,

@@ -8,12 +8,13 @@ import {
   count,
   matching,
   name,
+  opId,
   peer,
   text,
   UUID,
   type BodySchemas,
 } from '../body-fields.ts';
-import { type BackupBody, MEDIA } from './backup-types.ts';
+import { ABSENCES, type BackupBody, MEDIA } from './backup-types.ts';
 import { PROOF_DATABASES_MAX, PROOF_ENGINES, PROOF_OUTCOMES, PROOF_TEXT_MAX } from './proof-types.ts';
 import { innerMounts } from '../folders/folder-area.ts';
 import { FOLDER_NAME_PATTERN } from '../folders/folder-types.ts';
@@ -156,6 +157,10 @@ export const backupBodies: BodySchemas<BackupBody> = {
   'backup.proof': z.object({ proof }),
   'backup.cluster-proof': z.object({ proof: proof.extend({ subject: subjectShape }) }),
   'backup.spare': z.object({ places: z.array(id) }),
+  'backup.missing': z.object({
+    place: id,
+    runs: z.array(z.object({ id: opId, why: z.enum(ABSENCES) })),
+  }),
   'restic.schedule': z.object({ schedule: schedule.extend({ repository: backupFileName }) }),
   'restic.run': z.object({ outcome: outcome.extend({ file: snapshot }) }),
   'restic.check': z.object({

@@ -160,7 +160,16 @@ export type BackupOutcome = {
   readonly error: string | null;
 };
 
-export type BackupRun = BackupOutcome & { readonly id: OpId };
+/** What a place lacks of a backup. `away` is a directory without its marker, such as a bare mount point. */
+export const ABSENCES = ['away', 'file', 'repository', 'snapshot'] as const;
+export type Absence = (typeof ABSENCES)[number];
+export type MissingRun = { readonly id: OpId; readonly why: Absence };
+
+export type BackupRun = BackupOutcome & {
+  readonly id: OpId;
+  /** Set only in the view, while the backup is not in its place. */
+  readonly missing?: Absence;
+};
 
 /** The result of reading a schedule's repository back. */
 export type BackupCheck = {
@@ -197,6 +206,8 @@ export type BackupBody =
   | { readonly kind: 'backup.cluster-proof'; readonly proof: Proof }
   /** Replaces the set of targets in which nothing expires, each named by its `placeId`. */
   | { readonly kind: 'backup.spare'; readonly places: readonly string[] }
+  /** Replaces the list of backups that are missing from the place with this `placeId`. */
+  | { readonly kind: 'backup.missing'; readonly place: string; readonly runs: readonly MissingRun[] }
   /** A schedule of either engine whose target is a backup site, which older agents could not parse. */
   | { readonly kind: 'backup.site-schedule'; readonly schedule: BackupSchedule }
   /** Removes the runs that are its parents. */
@@ -210,4 +221,5 @@ export type BackupCommand =
   | { readonly type: 'backup.proof'; readonly proof: Proof }
   /** If on, spares the outside targets that the cluster has now. */
   | { readonly type: 'backup.spare'; readonly isOn: boolean }
+  | { readonly type: 'backup.missing'; readonly place: string; readonly runs: readonly MissingRun[] }
   | { readonly type: 'backup.forget'; readonly run: OpId };

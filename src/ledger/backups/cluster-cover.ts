@@ -20,8 +20,9 @@ export function coveringSchedules(view: View, owned: OwnedVolume): readonly Back
 
 /** The backups of such a schedule that reached its target and surely have the volume, newest first. */
 export function runsWith(view: View, { id }: BackupSchedule, { volume }: OwnedVolume): readonly BackupRun[] {
-  return backupRunsOf(view, id).filter(({ file, at, error }) => {
-    if (file?.name == null || file.without?.includes(volume.id) === true) return false;
+  return backupRunsOf(view, id).filter(({ file, at, error, missing }) => {
+    if (file?.name == null || missing !== undefined || file.without?.includes(volume.id) === true)
+      return false;
     const hasSnapshot = file.snapshots?.list.some((each) => each.volume === volume.id) === true;
     return hasSnapshot || (error === null && at >= volume.createdAt);
   });

@@ -71,3 +71,13 @@ export function spareTargets({ state, view }: Fold, { isOn }: CommandOf<'backup.
   if (dequal(places, view.backups.spared ?? new Set())) return [];
   return [{ parents: headsOf(state.backups.spared), body: { kind: 'backup.spare', places: [...places] } }];
 }
+
+/** Writes only a change. */
+export function recordAbsences(
+  { state }: Fold,
+  { place, runs }: CommandOf<'backup.missing'>,
+): readonly OpDraft[] {
+  const known = state.backups.absences?.get(place);
+  if (dequal(known?.[0]?.value ?? [], runs)) return [];
+  return [{ parents: headsOf(known), body: { kind: 'backup.missing', place, runs } }];
+}

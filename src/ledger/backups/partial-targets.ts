@@ -18,8 +18,8 @@ export function partialTargets(view: View): readonly PartialTarget[] {
 
 /** Whether `kith cluster:restore` finds a backup of the cluster in that target. */
 export function hasClusterBackup({ backups }: View, target: BackupTarget): boolean {
-  return backups.runs.some(({ schedule: id, file }) => {
-    const schedule = file?.name == null ? undefined : backups.schedules.get(id);
+  return backups.runs.some(({ schedule: id, file, missing }) => {
+    const schedule = file?.name == null || missing !== undefined ? undefined : backups.schedules.get(id);
     return schedule?.subject.type === 'cluster' && isSamePlace(schedule.target, target);
   });
 }

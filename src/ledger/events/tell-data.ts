@@ -67,6 +67,7 @@ export const DATA_TELLERS = {
   'restic.check': ({ check: { schedule, error } }) =>
     error === null ? null : failed`The check of the backups of ${{ schedule }} failed`,
   'backup.forget': null,
+  'backup.missing': null,
   'backup.proof': tellProof,
   'backup.cluster-proof': tellProof,
   'backup.spare': ({ places }) => change`${turned(places.length === 0)} the deletion of old backups`,

@@ -14,7 +14,8 @@ const HUNG_LOOKS_UNCOUNTED = 8;
 const FAILED_LOOKS = 2;
 const SOUND_LOOKS = 5;
 
-export type DiskTrouble = 'full' | 'read-only' | 'failing' | 'hung';
+/** `missing` means that the folder was deleted or replaced, or that its disk was unmounted. */
+export type DiskTrouble = 'full' | 'read-only' | 'failing' | 'hung' | 'missing';
 export type DiskRoom = {
   readonly freeBytes: number;
   readonly totalBytes: number;
@@ -57,7 +58,7 @@ export function stepDiskHealth(health: DiskHealth, sight: DiskSight): DiskHealth
       return times >= SOUND_LOOKS ? { ...next, fault: null } : next;
     case 'refused':
       if (sight.trouble === 'full' && health.isFull) return next;
-      return sight.trouble === 'read-only' || times >= FAILED_LOOKS
+      return sight.trouble === 'read-only' || sight.trouble === 'missing' || times >= FAILED_LOOKS
         ? { ...next, fault: sight.trouble }
         : next;
     case 'stuck':

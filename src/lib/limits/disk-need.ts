@@ -29,6 +29,10 @@ export function dataDiskTrouble(disk: DiskFact | undefined): string | null {
   return disk?.isVolumesOnly === true ? null : diskTrouble(disk);
 }
 
+export function lacksDataDirectory(disk: DiskFact | undefined): boolean {
+  return disk?.trouble === 'missing' && disk.isVolumesOnly !== true;
+}
+
 export function volumeRoomMiB({ volumesFreeMiB, freeMiB }: DiskFact): number {
   return volumesFreeMiB ?? freeMiB;
 }

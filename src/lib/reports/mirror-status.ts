@@ -36,7 +36,8 @@ export function mirrorStatus(peers: readonly PeerStatus[], volume: Volume): Mirr
   const live = new Map(
     peers.flatMap(({ peer, verdict, facts }) => (verdict === 'alive' ? [[peer, facts]] : [])),
   );
-  const factAt = (peer: PeerId): MirrorFact | undefined => live.get(peer)?.mirrors?.[volume.id];
+  const factAt = (peer: PeerId): MirrorFact | undefined =>
+    live.get(peer)?.disk?.trouble === 'missing' ? undefined : live.get(peer)?.mirrors?.[volume.id];
   const ageAt = (peer: PeerId): number => factAt(peer)?.ageSeconds ?? Infinity;
   const peer = live.has(writerOf(volume))
     ? mirrorOf(volume)?.peer

@@ -45,7 +45,7 @@ test(
       ({
         dir,
         closing,
-        localPeer: { self: target.peer },
+        localPeer: { self: target.peer, peers: () => [] },
         resticWorkspace: new ResticWorkspace(dir.path),
         log: pino({ enabled: false }),
       }) as unknown as BackupParts;

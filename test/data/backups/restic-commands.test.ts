@@ -40,7 +40,7 @@ const target = { type: 'peer', peer: 'self' as PeerId } as const;
 const parts = {
   dir,
   closing: signal,
-  localPeer: { self: target.peer },
+  localPeer: { self: target.peer, peers: () => [] },
   resticWorkspace: new ResticWorkspace(dir.path),
   volumes: { restores: { scratch: tempDir } },
   log: pino({ enabled: false }),
@@ -112,7 +112,10 @@ test('a restore of the cluster does not pass over a damaged snapshot', async () 
   const [ledger] = clusterWithApp(1) as [TestPeer];
   const app = { ...ledger.app(), name: 'notes', volumes: new Map([['data', { name: 'data' }]]) };
   const view = { ...ledger.view, apps: new Map([[app.id, app]]) } as never;
-  const opening = { ...parts, localPeer: { self: target.peer, open: () => 'kith' } } as never;
+  const opening = {
+    ...parts,
+    localPeer: { self: target.peer, peers: () => [], open: () => 'kith' },
+  } as never;
   const notes: string[] = [];
   const search = (needsAll: boolean) =>
     searchTarget(

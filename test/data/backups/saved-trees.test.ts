@@ -57,7 +57,7 @@ async function saved(script: string) {
     dir,
     name: 'ash',
     closing: signal,
-    localPeer: { self: target.peer, view: () => emptyView },
+    localPeer: { self: target.peer, peers: () => [], view: () => emptyView },
     resticWorkspace: new ResticWorkspace(dir.path),
     log: pino({ enabled: false }),
     volumes: { restores: { scratch } },

@@ -54,6 +54,22 @@ test('retries a failed backup three times, with growing waits', () => {
   expect(after(20)).toEqual(['retry', 'retry', 'retry', 'retry', 'wait']);
 });
 
+test('replaces a deleted backup as often as a failed one, and waits for a disk that is away', () => {
+  const step = (change: Partial<BackupRun>) => nextBackup(NIGHTLY, { ...GOOD, ...change }, AT + HOUR);
+  expect(step({ missing: 'file' })).toBe('retry');
+  expect(step({ missing: 'file', attempts: 4 })).toBe('wait');
+  expect(step({ missing: 'away' })).toBe('wait');
+});
+
+test('missing backups displace no others', () => {
+  const runs: BackupRun[] = [5, 4, 3, 2, 1].map((serial) => ({
+    ...GOOD,
+    serial,
+    ...([4, 3, 1].includes(serial) && { missing: 'file' }),
+  }));
+  expect(expiredRuns(runs, 2).map(({ serial }) => serial)).toEqual([1]);
+});
+
 test('allows at most one backup an hour', () => {
   expect(parseBackupTimes('@hourly', 'UTC').cron).toBe('@hourly');
   for (const cron of ['* 3 * * *', '0,30 * * * *', '0 * * * * *'])

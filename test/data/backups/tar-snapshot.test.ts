@@ -32,7 +32,7 @@ const parts = {
   dir,
   name: 'ash',
   closing: signal,
-  localPeer: { self: 'self', view: () => view },
+  localPeer: { self: 'self', peers: () => [], view: () => view },
   resticWorkspace: new ResticWorkspace(dir.path),
   log: pino({ enabled: false }),
 } as unknown as BackupParts;

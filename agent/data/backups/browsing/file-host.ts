@@ -32,7 +32,6 @@ import { Semaphore } from '../../../lib/waiting/semaphore.ts';
 import { failWhenStalled } from '../../../lib/waiting/stall.ts';
 import { downloadCopy } from '../copies/download-copy.ts';
 import { readCopy } from '../copies/read-copy.ts';
-import { changeAndMirror } from '../copies/restore-volume.ts';
 import { filesOf, pathOf, pathsWith } from '../copies/unpack-copy.ts';
 import { type BackupParts, presentOf } from '../parts.ts';
 import { BackupListings } from './backup-listings.ts';
@@ -284,6 +283,7 @@ export class FileHost {
   }
 
   async #change(ref: VolumeRef, change: () => Promise<void>): Promise<FileChangeResource> {
+    const { changeAndMirror } = await import('../copies/restore-volume.ts');
     const isSafe = await changeAndMirror(this.#parts, ref, change);
     return { warnings: isSafe ? [] : ['The live copy does not have this change yet'] };
   }

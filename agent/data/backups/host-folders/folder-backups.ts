@@ -40,7 +40,6 @@ import {
   restoreReply,
 } from './folder-service.ts';
 import { reachFolder } from './reach-folder.ts';
-import { readFolder } from './read-folder.ts';
 import { untilProbed } from '../../../lib/waiting/until-probed.ts';
 
 /** Time for another peer's op to arrive. */
@@ -138,9 +137,10 @@ export class AgentFolderBackups implements FolderBackups {
       : readingReply.parse(await this.#ask(host.peer, order, RESTIC_MS));
   }
 
-  #read(order: ReadOrder, repository: Repository, job: BackupJob): Promise<FolderReading> {
+  async #read(order: ReadOrder, repository: Repository, job: BackupJob): Promise<FolderReading> {
+    const { readFolder } = await import('./read-folder.ts');
     this.#mustBeAtRest(order.name);
-    return readFolder(this.#parts, repository, order, jobOfPart(job, `host folder ${order.name}`));
+    return await readFolder(this.#parts, repository, order, jobOfPart(job, `host folder ${order.name}`));
   }
 
   async #answer(asked: FolderRequest): Promise<unknown> {

@@ -95,7 +95,8 @@ export async function keepUp(
       // The snapshots of restore points come and go meanwhile, and a restored ledger lists some that have expired.
       const ofPoints = new Set(pointSchedules(localPeer.view().backups).map(({ id }) => id));
       const missing = snapshotsIn(localPeer.view(), name).filter(
-        (run) => !ofPoints.has(run.schedule) && !stored.has(run.file?.sha256 ?? ''),
+        (run) =>
+          run.missing === undefined && !ofPoints.has(run.schedule) && !stored.has(run.file?.sha256 ?? ''),
       );
       const mayPrune = !isSpared(localPeer.view(), repository.target);
       // restic repacks every small file that has lost a part. After each backup, that would outweigh a site's changes.
@@ -116,6 +117,9 @@ export async function keepUp(
     if (subset === null) return;
   } catch (cause) {
     if (signal.aborted || cause instanceof RepositoryLocked) return;
+    // A disk that was unmounted during the check is not damaged.
+    const [state] = await Promise.allSettled([openFiles(parts, repository, signal).probe()]);
+    if (state.status === 'rejected') return;
     error = explain(cause).slice(0, BACKUP_ERROR_LENGTH_MAX);
   }
   const check = {

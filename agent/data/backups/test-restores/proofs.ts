@@ -33,7 +33,6 @@ import { pause } from '../../../lib/waiting/pause.ts';
 import { Semaphore } from '../../../lib/waiting/semaphore.ts';
 import { askBackupPeer } from '../backup-service.ts';
 import { BACKUP_MS, backupDeadline, type BackupParts, isPeerAlive } from '../parts.ts';
-import { findDamage } from './find-damage.ts';
 import { serverOf } from './server-of.ts';
 import { isOfficeTarget } from '../../../../src/ledger/backups/backup-sites.ts';
 import { BY_KITH } from '../../../lib/by-kith.ts';
@@ -195,6 +194,7 @@ export class Proofs {
       log.warn({ schedule: task.backup.schedule.id, err }, 'test restore did not finish');
       if (signal.aborted)
         return notRestored('untried', 'The test was interrupted, or reached its time limit');
+      const { findDamage } = await import('./find-damage.ts');
       const damage = await findDamage(this.#parts, task, err);
       if (damage === null) return notRestored('untried', explain(err));
       // A new host takes no lock, so a prune may have moved the data meanwhile.

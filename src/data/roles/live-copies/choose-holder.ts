@@ -4,6 +4,8 @@ import { dueHome } from '../due-home.ts';
 
 /** Long enough for a slow reboot, since a new mirror copies all files. */
 const NEW_HOLDER_MS = 10 * 60_000;
+/** A deleted data directory does not come back as a host does. A disk that is mounted again has this long. */
+const MISSING_MS = 30_000;
 
 /** A host that a user named keeps the mirror, however long it is off. */
 export function chooseHolder({ state, world, span }: MirrorTurn): PeerId | null {
@@ -26,5 +28,6 @@ export function chooseHolder({ state, world, span }: MirrorTurn): PeerId | null 
   // A former mirror that returns needs only the changes.
   if (isNew && former !== null && world.isComplete(former) && hosts.includes(former)) return former;
   const awayMs = span('holder away', known !== named && !hosts.includes(known));
-  return awayMs >= NEW_HOLDER_MS ? (hosts[0] ?? known) : known;
+  const waitMs = world.troubleOf(known) === 'missing' ? MISSING_MS : NEW_HOLDER_MS;
+  return awayMs >= waitMs ? (hosts[0] ?? known) : known;
 }

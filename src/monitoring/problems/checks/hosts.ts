@@ -31,7 +31,8 @@ import type { Crowded } from '../kinds/disk-uses.ts';
  */
 const CLOCK_MS = 10_000;
 
-const DISK_IDS: Readonly<Record<string, 'disk_hung' | 'disk_failing' | 'disk_read_only'>> = {
+const DISK_IDS: Readonly<Record<string, 'disk_hung' | 'disk_failing' | 'disk_read_only' | 'disk_missing'>> = {
+  missing: 'disk_missing',
   hung: 'disk_hung',
   failing: 'disk_failing',
   'read-only': 'disk_read_only',

@@ -45,6 +45,7 @@ import { isAmong } from '../../../data/backups/obstacles.ts';
 import { partialTargets } from '../../../ledger/backups/partial-targets.ts';
 import { shellQuote } from '../../../lib/text/shell-quote.ts';
 import { sparedTargets } from '../../../ledger/backups/spared-targets.ts';
+import { missingBackups } from './missing-backups.ts';
 
 /** A server that no provider uses after this time may hold data from elsewhere. */
 const SETUP_MS = 30 * 60_000;
@@ -208,6 +209,8 @@ export function* backupProblems(
     if (holder?.state === 'removed') yield problem('backup_target_removed', given);
     if (target.type === 'site' && findBackupSite(view, target.name) === undefined)
       yield problem('backup_site_removed', { id, backup: given.backup, site: target.name });
+    const missing = missingBackups(view, schedule);
+    if (missing !== null) yield problem('backup_missing', { ...given, ...missing });
     const error = last === undefined ? null : advisedError(view, last);
     if (last !== undefined && error !== null) {
       const isRetried = damage === null && mayMend(view, peers, last);

@@ -229,6 +229,18 @@ export const HOST_KINDS = {
   },
   disk_hung: { subject: 'host', severity: 'error', alarm: DISK, describe: brokenDisk },
   disk_failing: { subject: 'host', severity: 'error', alarm: DISK, describe: brokenDisk },
+  disk_missing: {
+    subject: 'host',
+    severity: 'error',
+    alarm: DISK,
+    describe: ({ host, peer, isVolumesOnly }: Disk) => ({
+      about: peer,
+      what: isVolumesOnly
+        ? `The disk with the volumes of "${host}" was unmounted or replaced: no volume or database can be written there`
+        : `The data directory of "${host}", or its folder store/, was deleted, replaced or unmounted: the host stores nothing, and its copies and backups do not count`,
+      hint: `If it was moved or unmounted, put it back. Otherwise do not restart "${host}" before you have read \`kith help docs/trouble/bad-disk.md\``,
+    }),
+  },
   disk_read_only: {
     subject: 'host',
     severity: 'error',

@@ -1,7 +1,13 @@
 import { andMore } from '../../../lib/text/list-some.ts';
 import { CUT_OFF_ADVICE } from '../../../lib/text/silent-host.ts';
 
-export const DISK_FAULTS = ['disk_full', 'disk_read_only', 'disk_failing', 'disk_hung'] as const;
+export const DISK_FAULTS = [
+  'disk_full',
+  'disk_read_only',
+  'disk_failing',
+  'disk_hung',
+  'disk_missing',
+] as const;
 export const SHORTAGES = ['host_short', 'disk_slow'] as const;
 export const HOST_FAULTS = [...DISK_FAULTS, 'peer_not_alive', 'runtime_down', ...SHORTAGES] as const;
 

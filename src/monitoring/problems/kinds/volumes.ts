@@ -45,6 +45,14 @@ const RETRIES_MS = 4 * 3_600_000;
 const BACKUP: AlarmRule = { event: 'backup.failed', topic: 'backup', holdMs: 0 };
 const BACKUP_SITE: AlarmRule = { event: 'backup.failed', holdMs: 10 * 60_000, isShared: true };
 
+/** `ids` has the newest first, and `cause` is about that one. */
+export type MissingBackups = {
+  readonly ids: readonly string[];
+  readonly total: number;
+  readonly cause: string;
+  readonly isAway: boolean;
+};
+
 export const VOLUME_KINDS = {
   volume_lost: {
     subject: 'app',
@@ -292,6 +300,20 @@ export const VOLUME_KINDS = {
       what: `The backup site "${site}" cannot store backups`,
       why,
       hint: 'Check the disk of its box, and the setting backup-dir there',
+    }),
+  },
+  backup_missing: {
+    subject: 'cluster',
+    severity: 'warning',
+    alarm: BACKUP,
+    describe: ({ id, backup, ids, total, cause, isAway }: Given<'id' | 'backup', MissingBackups>) => ({
+      about: id,
+      what: `${backup} is missing ${ids.length} of ${total} stored ${total === 1 ? 'copy' : 'copies'}`,
+      why: `Backup ${ids[0]} no longer counts, because ${cause}`,
+      hint: isAway
+        ? 'Mount the disk, and its backups count again. If the folder is gone for good, create it and schedule the backup again, or choose another target'
+        : `Put the files back, or make a new backup with \`kith backups:run ${id}\`. \`kith backups\` lists the missing ones, and \`kith backups:destroy ${ids[0]}\` removes that record`,
+      ...(!isAway && { remedy: { type: 'run_backup', schedule: id } }),
     }),
   },
   backup_failed: {
