@@ -71,6 +71,8 @@ export type OneOffFact = {
   readonly size: string;
   readonly phase: 'starting' | 'up';
   readonly since: number;
+  /** Set on the run of a scheduled job. A copy of its volumes waits for it, instead of failing. */
+  readonly isJob?: true;
 };
 
 /** A one-off dyno that a peer accepted, under the id given in the request that created it. */

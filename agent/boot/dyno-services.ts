@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import type { DynoId, VolumeId } from '../../src/ids.ts';
 import type { StillTrees } from '../../src/interfaces/still-trees.ts';
-import { volumesOf } from '../../src/dynos/placement/slot-volumes.ts';
+import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
+import { oneOffVolumes } from '../../src/dynos/placement/slot-volumes.ts';
 import { openVersionSurvey, type VersionSurvey } from '../data/databases/setup/survey-versions.ts';
 import { volumeMounts } from '../../src/data/volumes/mount-of.ts';
 import type { AgentJobs } from '../dynos/jobs/agent-jobs.ts';
@@ -149,6 +150,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     ...agent,
     localPeer,
     start: (app, release, request, size) => oneOffs.start(app, release, request, size),
+    untilFree: (dyno) => oneOffs.untilFree(dyno),
     stop: (dyno) => oneOffs.stop(dyno),
     peersForReplication: others,
     log: log.child({ component: 'releases' }),
@@ -192,7 +194,8 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     folders,
     onlineBackup: (ref, signal) => onlineBackup({ ...agent, localPeer }, ref, signal),
     // A copy right after `kith run` or `kith ps:stop` waits for the dyno's removal instead of failing.
-    oneOffWith: (volume) => oneOffs.withVolume(volume, false),
+    oneOffWith: (volume, mayWait) => oneOffs.withVolume(volume, false, !mayWait),
+    outwaitJobs: (volumes, say) => oneOffs.outwait(volumes, agent.stopping, say),
     isUsed: (volume) =>
       dynos.isMounted(volume) ||
       oneOffs.withVolume(volume) !== null ||
@@ -249,9 +252,13 @@ function createOneOffs(
     self: mesh.self,
     environment: (app, release, name) => dynoEnvironment(app, release, name, keys),
     container: (app, type, slug) => withLocalLender(loop.state, dynoContainer(app, type, slug, keys)),
-    volumesOf(id, type) {
-      const app = view().apps.get(id);
-      const mounts = app === undefined ? [] : underOrders(loop.state, volumesOf(view(), app, type));
+    volumesOf(dyno) {
+      // The app may have changed while the dyno's slug was fetched.
+      const app = view().apps.get(dyno.app.id) ?? dyno.app;
+      const mounts = underOrders(
+        loop.state,
+        oneOffVolumes(view(), peerStatusesIn(loop.state), { ...dyno, app }),
+      );
       return mounts.map((each) =>
         orders.filling(each.volume) === undefined ? each : { ...each, stopped: "is getting a dyno's files" },
       );

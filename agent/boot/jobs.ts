@@ -12,7 +12,6 @@ import type { Release } from '../../src/ledger/releases/release-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { jobsWorldOf } from '../../src/peer/jobs-world.ts';
 import { slugForCommand } from '../../src/ledger/releases/type-images.ts';
-import { volumesOf } from '../../src/dynos/placement/slot-volumes.ts';
 import { AgentJobs } from '../dynos/jobs/agent-jobs.ts';
 import { JobStore } from '../dynos/jobs/job-store.ts';
 import { Scheduler, type SchedulerParts } from '../dynos/jobs/scheduler.ts';
@@ -39,7 +38,8 @@ export async function openJobs(
   const parts: SchedulerParts = {
     ...agent,
     records,
-    world: () => jobsWorldOf(loop.state, now(), (job, among) => runnersAmong(loop.state, job, among)),
+    world: () =>
+      jobsWorldOf(loop.state, now(), (job, among) => runnersAmong(loop.state, oneOffs, job, among)),
     async start(job, run) {
       tails.begin(run.id as DynoId);
       try {
@@ -66,11 +66,16 @@ export async function openJobs(
   return new AgentJobs({ ...agent, world: parts.world, hasJobs: () => jobsIn(view()).length > 0 }, scheduler);
 }
 
-function runnersAmong(state: PeerState, job: Job, among: readonly PeerStatus[]): readonly PeerId[] | string {
+function runnersAmong(
+  state: PeerState,
+  oneOffs: OneOffs,
+  job: Job,
+  among: readonly PeerStatus[],
+): readonly PeerId[] | string {
   const { view } = state.fold;
   try {
     const { app, release } = mustBeDeployed(view, job);
-    const volumes = volumesOf(view, app, job.type);
+    const volumes = oneOffs.volumesOf({ app, type: job.type, slug: release.slug }, true);
     mustBeFree(volumes, job.id);
     return peersWithRoom(among, {
       slug: release.slug && slugForCommand(release.slug, job.command, job.type),
@@ -101,7 +106,7 @@ function startRun(view: View, oneOffs: OneOffs, job: Job, run: JobRun): Promise<
     attach: null,
     ...(skipsEntrypoint && { skipsEntrypoint }),
   };
-  return oneOffs.start(app, release, { ...request, ttlMs: job.timeoutSeconds * 1_000 }, size);
+  return oneOffs.start(app, release, { ...request, isJob: true, ttlMs: job.timeoutSeconds * 1_000 }, size);
 }
 
 function mustBeDeployed(view: View, job: Job): { readonly app: App; readonly release: Release } {

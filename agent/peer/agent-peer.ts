@@ -15,7 +15,7 @@ import { apiLogLines, oneOffText } from '../../src/monitoring/logs/api-lines.ts'
 import { isHandingOver } from '../../src/peer/floating-part.ts';
 import { livePeersIn, peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { twinsOf } from '../../src/peer/twins-part.ts';
-import { volumesOf } from '../../src/dynos/placement/slot-volumes.ts';
+import { oneOffVolumes } from '../../src/dynos/placement/slot-volumes.ts';
 import type {
   Collected,
   DynoPlace,
@@ -212,7 +212,8 @@ export class AgentPeer implements LocalPeer {
     const text = oneOffText(request.command, context.user);
     this.#parts.logs.append({ app: app.id, source: 'app', process: 'api', text });
     const server = serverCodeFor(this.view(), request);
-    const volumes = server === null ? volumesOf(this.view(), app, request.type ?? ONE_OFF_TYPE) : [];
+    const borrower = { app, type: request.type ?? ONE_OFF_TYPE, slug: release.slug, isTool: request.isTool };
+    const volumes = server === null ? oneOffVolumes(this.view(), this.peers(), borrower) : [];
     mustBeFree(volumes, request.command);
     const allowed = this.peers().filter(({ peer }) => request.peers?.includes(peer) !== false);
     const able = peersWithRoom(allowed, {

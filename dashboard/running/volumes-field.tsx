@@ -25,8 +25,8 @@ export function VolumesField({ app, usualType }: AppProps & { readonly usualType
       label="Volumes"
       name="type"
       value={hasUsual ? usualType : (options[0]?.value ?? '')}
-      options={hasUsual ? options : [...options, { value: '', label: 'None' }]}
-      hint="Files outside these volumes are deleted when the command ends. With volumes, an image's entrypoint does not run."
+      options={hasUsual ? options : [...options, { value: '', label: 'Default' }]}
+      hint="Files outside these volumes are deleted when the command ends. With the volumes of a type, an image's entrypoint does not run."
     />
   );
 }

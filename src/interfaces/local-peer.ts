@@ -71,6 +71,10 @@ export type OneOffRequest = {
   readonly ttlMs?: number;
   /** Many entrypoints start the image's server for any command. With the app's volumes, that would be a second writer. */
   readonly skipsEntrypoint?: true;
+  /** See `Borrower.isTool`. */
+  readonly isTool?: true;
+  /** See `OneOffFact.isJob`. */
+  readonly isJob?: true;
   /** Runs on this database server's slug, without any volumes or container settings. */
   readonly server?: AppId;
 };

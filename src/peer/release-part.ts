@@ -10,7 +10,7 @@ import type { View } from '../ledger/view.ts';
 import { verdictOf } from '../hosts/membership/membership.ts';
 import { slugFor } from '../ledger/releases/type-images.ts';
 import { whyNoStart } from '../dynos/placement/host-needs.ts';
-import { volumeInfoCommand, volumesOf } from '../dynos/placement/slot-volumes.ts';
+import { oneOffVolumes, volumeInfoCommand, whyVolumeWaits } from '../dynos/placement/slot-volumes.ts';
 import { runsStack } from '../stacks.ts';
 import { write } from './commands-part.ts';
 import { tendsReleases } from './homes.ts';
@@ -92,7 +92,7 @@ function assign(work: Work, { app, release }: DueRelease): void {
   const { slug, attempts } = release;
   if (slug === null) return;
   const found = state.fold.view.apps.get(app);
-  const peer = found === undefined ? null : roomiestFor(work, found, slugFor(slug, RELEASE_TYPE));
+  const peer = found === undefined ? null : roomiestFor(work, found, slug);
   const isComing =
     peer === null &&
     found !== undefined &&
@@ -101,7 +101,7 @@ function assign(work: Work, { app, release }: DueRelease): void {
   let reason: string | null = null;
   if (attempts.length >= ATTEMPTS_MAX)
     reason = `${attempts.length} hosts became unavailable while running the command`;
-  else if (peer === null && now.mono - since > NO_PEER_MS_MAX) reason = noPeerReason(state.fold.view, found);
+  else if (peer === null && now.mono - since > NO_PEER_MS_MAX) reason = noPeerReason(state, found, slug);
   const to = { app, release: release.id, slug: slug.id };
   if (reason !== null) {
     state.releasesStuck = withoutEntry(state.releasesStuck, release.id);
@@ -114,11 +114,16 @@ function assign(work: Work, { app, release }: DueRelease): void {
   }
 }
 
-function noPeerReason(view: View, app: App | undefined): string {
-  const [volume] = app === undefined ? [] : volumesOf(view, app, RELEASE_TYPE);
-  return volume === undefined
-    ? 'no live host can run it: see `kith peers`'
-    : `the command needs the volume "${volume.name}", which is unavailable: see \`${nameApp(volumeInfoCommand(volume), app?.name)}\``;
+function noPeerReason(state: PeerState, app: App | undefined, slug: SlugRef): string {
+  const peers = peerStatusesIn(state);
+  const volumes =
+    app === undefined ? [] : oneOffVolumes(state.fold.view, peers, { app, type: RELEASE_TYPE, slug });
+  const [first] = volumes;
+  if (first === undefined) return 'no live host can run it: see `kith peers`';
+  const why = whyVolumeWaits(volumes, peers);
+  return why === null
+    ? `"${first.host}" has its volume "${first.name}", but cannot run it, for example for lack of memory: see \`kith peers\``
+    : `its ${why}: see \`${nameApp(volumeInfoCommand(first), app?.name)}\``;
 }
 
 function tryWrite(work: Work, command: Parameters<typeof write>[1] & { readonly app: AppId }): void {
@@ -129,13 +134,18 @@ function tryWrite(work: Work, command: Parameters<typeof write>[1] & { readonly 
 }
 
 /** Picks a peer that can run the release command. */
-function roomiestFor(work: Work, app: App, slug: SlugRef): PeerId | null {
+function roomiestFor(work: Work, app: App, whole: SlugRef): PeerId | null {
   const { state } = work;
+  const slug = slugFor(whole, RELEASE_TYPE);
   const { memoryMiB } = sizeOf(app.formation.get(RELEASE_TYPE as ProcessType)?.size ?? DEFAULT_SIZE.name);
-  const volumes = volumesOf(state.fold.view, app, RELEASE_TYPE);
+  const volumes = oneOffVolumes(state.fold.view, peerStatusesIn(state), {
+    app,
+    type: RELEASE_TYPE,
+    slug: whole,
+  });
   const able = [ownFacts(work), ...state.facts.values()]
     .filter(({ peer }) => peer === state.self || isUp(work, peer))
-    .filter((facts) => !facts.draining && facts.runtimeDown === undefined)
+    .filter((facts) => (!facts.draining || volumes.length > 0) && facts.runtimeDown === undefined)
     .filter(({ peer }) => peer !== state.self || !state.stopping)
     .filter(({ arch }) => slugOn(app, slug, arch) !== null)
     .filter((facts) => volumes.every(({ peer, stopped }) => peer === facts.peer && stopped === null))

@@ -283,8 +283,7 @@ test("the console and a job get the app's volume while it crashes, and the CLI s
   await ui.button('Run').click();
   await prints('kept');
   await ui.sees('0 of 1 dyno up');
-  const { stderr } = await ui.ash.tryKith(['run', '-a', 'broken', 'true']);
-  expect(stderr).toMatch(/No volume is mounted at \/app\/data.*--type web/);
+  expect(await ui.ash.kith(['run', '-a', 'broken', 'cat', 'data/note'])).toContain('kept');
   await ui.go('apps/runner/jobs');
   await ui.ash.kith(['apps:destroy', 'broken', '--confirm', 'broken']);
 });

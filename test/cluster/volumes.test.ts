@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { DynoResource } from '../../src/api/dynos/dyno.ts';
+import type { JobResource } from '../../src/api/dynos/job.ts';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
 import type { VolumeBackupResource } from '../../src/api/data/volume-backup.ts';
 import type { VolumeResource } from '../../src/api/data/volume.ts';
@@ -199,17 +200,16 @@ test(
 );
 
 test(
-  "a one-off dyno of a type with a volume runs on the volume's host, mounts it, and blocks copying",
+  "a one-off dyno runs on the host of web's volume, mounts it, and blocks copying",
   { timeout: TEST_MS },
   async () => {
     const { peer } = await volumeSeenBy(ash);
     const held = await count(ash, 'two');
     for (const asked of [ash, birch, cedar]) {
       await eventually(async () => (await stateOf(asked)) === 'ready', { withinMs: WAIT_MS });
-      const said = await asked.kith(['run', '--type', 'web', '-a', APP, 'cat', '/app/data/count']);
+      const said = await asked.kith(['run', '-a', APP, 'cat', '/app/data/count']);
       expect(said).toContain(String(held));
     }
-    expect((await ash.tryKith(['run', '-a', APP, 'cat', '/app/data/count'])).status).not.toBe(0);
     const detached = await ash.tryKith(['run:detached', '--type', 'web', '-a', APP, 'sleep', '1000']);
     const [dyno = ''] = /web\.\d+/.exec(detached.stdout + detached.stderr) ?? [];
     for (const asked of [ash, birch]) {
@@ -290,3 +290,46 @@ async function volumeSeenBy(peer: Peer): Promise<VolumeResource> {
   if (volume === undefined) throw new Error(`"${APP}" has no volume`);
   return volume;
 }
+
+test(
+  "release commands and jobs write to web's volume, from the first push on, and a move waits for a job",
+  { timeout: TEST_MS },
+  async () => {
+    const on = ['-a', 'notes'];
+    const push = (version: string, release: string) => {
+      const dir = writeCounter(version);
+      writeFileSync(join(dir, 'Procfile'), `web: python3 server.py\nrelease: ${release}\n`);
+      return deploy(ash, 'notes', dir);
+    };
+    await ash.kith(['apps:create', 'notes', '--no-remote', '--buildpack', 'procfile']);
+    await ash.kith(['volumes:create', 'data', '--peer', 'birch', ...on]);
+    await ash.kith(['volumes:mount', 'data', 'web:/app/data', ...on]);
+    await push('migrating', 'test -z "$FAIL" && echo 41 >data/count');
+    await eventually(async () => (await ash.request('notes')).body === 'migrating 42', WITHIN);
+    const [web] = await ash.dynos('notes');
+    await ash.tryKith(['config:set', 'FAIL=1', ...on]);
+    await eventually(async () => {
+      const releases = await ash.call<readonly ReleaseResource[]>('/apps/notes/releases');
+      return releases.some(({ status }) => status === 'failed');
+    }, WITHIN);
+    expect((await ash.request('notes')).body).toBe('migrating 43');
+    expect((await ash.dynos('notes')).find(({ type }) => type === 'web')?.id).toBe(web?.id);
+
+    const command = 'until test -e data/go; do sleep 0.2; done; echo report >data/report';
+    const job = await ash.call<JobResource>('/kith/apps/notes/jobs', {
+      method: 'POST',
+      body: JSON.stringify({ schedule: '0 3 29 2 *', command }),
+    });
+    expect(job).not.toHaveProperty('unmounted');
+    await ash.kith(['schedule:run', job.id, ...on]);
+    await eventually(async () => (await ash.dynos('notes')).some(({ type }) => type === 'scheduler'), WITHIN);
+    const moved = ash.kith(['volumes:move', 'data', '--peer', 'cedar', ...on]);
+    await eventually(
+      async () => /waiting for scheduler/.test(await ash.kith(['volumes:info', 'data', ...on])),
+      WITHIN,
+    );
+    await ash.kith(['ps:exec', ...on, '--', 'touch', '/app/data/go']);
+    await moved;
+    expect(await ash.kith(['run', ...on, 'cat', 'data/report'])).toContain('report');
+  },
+);

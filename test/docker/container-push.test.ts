@@ -41,7 +41,9 @@ beforeAll(() => {
 
 afterAll(async () => {
   const names = cluster.peers.flatMap(({ api }) =>
-    ['web', 'worker', 'release'].map((type) => `${new URL(api).host}/${APP}/${type}`),
+    [`${APP}/web`, `${APP}/worker`, `${APP}/release`, 'lender/web', 'lender/release'].map(
+      (name) => `${new URL(api).host}/${name}`,
+    ),
   );
   cluster.killAll();
   for (const { dir } of cluster.peers) await removeFromEngine(dir);
@@ -73,3 +75,37 @@ test('the Heroku CLI pushes only the new layer to another peer, and releases one
   expect(await kith(ash, 'run --type worker cat /www/index.html')).toContain('worker one');
   expect(await kith(ash, 'container:pull web')).toContain(/sha256:\w{64}(?= size)/.exec(pushed)?.[0]);
 });
+
+test(
+  "a first release command finds the image's files on web's volume, and a failed one leaves their owner",
+  SLOW,
+  async () => {
+    const release = async (user: number): Promise<string> => {
+      const commands = {
+        web: 'exec httpd -f -p $PORT -h /usr/share/notes',
+        release: 'echo migrated >>/usr/share/notes/index.html',
+      };
+      for (const [type, command] of Object.entries(commands)) {
+        const lines = [
+          'FROM scratch',
+          'COPY busybox /bin/sh',
+          `COPY --chown=${user} worker /usr/share/notes`,
+          `USER ${user}`,
+          `CMD ${command}`,
+        ];
+        writeFileSync(join(source, `Dockerfile.${type}`), lines.join('\n'));
+      }
+      await kith(ash, 'container:push web release --recursive -a lender');
+      return await kith(ash, 'container:release web release -a lender');
+    };
+    await kith(ash, 'apps:create lender --no-remote');
+    await kith(ash, 'container:login');
+    await kith(ash, 'volumes:create data --peer birch -a lender');
+    await kith(ash, 'volumes:mount data web:/usr/share/notes -a lender');
+    await release(1234);
+    await answers(ash, 'lender', /^worker one\nmigrated\n$/);
+    await expect(release(4321)).rejects.toThrow(/release command failed/);
+    expect(await kith(ash, 'run -a lender -- stat -c %u /usr/share/notes/index.html')).toContain('1234');
+    await answers(ash, 'lender', /^worker one\nmigrated\n$/);
+  },
+);

@@ -201,6 +201,9 @@ test('volumes wait for a fit home and an app at rest, and stay where a user want
   ];
   stage.until('only the wait is left', () => why() === null, 20_000);
   for (const [change, reason] of cases) expect(why(change)).toContain(reason);
+  expect(
+    why(({ dynos }) => ({ oneOffs: dynos.map((each) => ({ ...starting(each), isJob: true })) })),
+  ).toBeNull();
   const { volume } = ownedIn(stage);
   const refusing = sightIn(stage, ({ mirrors }) => ({
     mirrors: { [volume.id]: { copy: '', ...mirrors?.[volume.id], lacksRoom: true } },

@@ -386,28 +386,43 @@ test.each([0, 1, 2])('a full disk on peer %i keeps it from assigning and running
   expect(involved).not.toContain(full.peer);
 });
 
-test('runs a release command on its volume’s peer, and waits while the volume is unreachable or being copied', () => {
-  const stage = new Stage(4);
-  const app = stage.deployed('blog', 2);
-  const host = stage.peer(2);
-  const volume = '00000000-0000-4000-8000-0000000000aa' as VolumeId;
-  const ref = { app, volume, by: host.peer };
-  const place = { peer: host.peer, copy: '00000000000000c1' };
-  stage.do(stage.peer(0), { type: 'volume.create', app, volume, name: 'data', place });
-  stage.until('the host knows its volume', () => stage.app(host, app).volumes.has(volume), 10_000);
-  stage.do(host, { type: 'volume.ready', ...ref, copy: place.copy });
-  const mount = { process: 'release', path: '/app/data' };
-  stage.do(host, { type: 'volume.mount', app, volume, mount });
-  stage.do(host, { type: 'volume.hold', ...ref, why: 'backup' });
-  stage.run(2_000);
-  stage.deploy(stage.peer(0), app, 'two', null, { release: 'migrate' });
-  const attempts = () => {
-    const { releases, heads } = stage.app(stage.peer(0), app);
-    return [...releases.values()].find(({ id }) => id === heads[0])?.attempts ?? [];
-  };
-  stage.run(20_000);
-  expect(attempts()).toEqual([]);
-  stage.do(host, { type: 'volume.hold', ...ref, why: null });
-  stage.until('somebody runs it', () => attempts().length === 1, 10_000);
-  expect(attempts()[0]?.peer).toBe(host.peer);
-});
+test.each(['release', 'web'])(
+  'runs a release command on the peer of %s’s volume, and waits while that is copied or unreachable',
+  (process) => {
+    const stage = new Stage(4);
+    const app = stage.deployed('blog', 2);
+    const host = stage.peer(2);
+    const volume = '00000000-0000-4000-8000-0000000000aa' as VolumeId;
+    const ref = { app, volume, by: host.peer };
+    const place = { peer: host.peer, copy: '00000000000000c1' };
+    stage.do(stage.peer(0), { type: 'volume.create', app, volume, name: 'data', place });
+    stage.until('the host knows its volume', () => stage.app(host, app).volumes.has(volume), 10_000);
+    stage.do(host, { type: 'volume.ready', ...ref, copy: place.copy });
+    const mount = { process, path: '/app/data' };
+    stage.do(host, { type: 'volume.mount', app, volume, mount });
+    stage.do(host, { type: 'volume.hold', ...ref, why: 'backup' });
+    stage.run(2_000);
+    stage.deploy(stage.peer(0), app, 'two', null, { release: 'migrate' });
+    const attempts = () => {
+      const { releases, heads } = stage.app(stage.peer(0), app);
+      return [...releases.values()].find(({ id }) => id === heads[0])?.attempts ?? [];
+    };
+    stage.run(20_000);
+    expect(attempts()).toEqual([]);
+    stage.do(host, { type: 'volume.hold', ...ref, why: null });
+    stage.until('somebody runs it', () => attempts().length === 1, 10_000);
+    expect(attempts()[0]?.peer).toBe(host.peer);
+    stage.run(20_000);
+    host.crash('power-off');
+    stage.run(30_000);
+    stage.deploy(stage.peer(0), app, 'three', null, { release: 'migrate' });
+    const reasons = () =>
+      [...stage.app(stage.peer(0), app).releases.values()].map(({ settled }) => settled?.reason);
+    stage.until(
+      'the wait ends',
+      () => /its volume "data" is on ".+", which is not reachable/.test(reasons().join()),
+      330_000,
+    );
+    expect(attempts()).toEqual([]);
+  },
+);

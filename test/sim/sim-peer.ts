@@ -20,7 +20,8 @@ import { standingOps } from '../../src/peer/standing-part.ts';
 import type { PeerIdentity, PeerState } from '../../src/peer/state.ts';
 import { formatPlace, multiaddrOfPlace } from '../../src/place.ts';
 import type { SlotVolume } from '../../src/dynos/placement/types.ts';
-import { volumesOf } from '../../src/dynos/placement/slot-volumes.ts';
+import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
+import { oneOffVolumes } from '../../src/dynos/placement/slot-volumes.ts';
 import type { LinkEnd } from '../../src/interfaces/mesh.ts';
 import type { Now, Step } from '../../src/step.ts';
 import type { ClockQueue } from './clock-queue.ts';
@@ -599,7 +600,9 @@ export class SimPeer implements Endpoint {
     const of = view.apps.get(app);
     const startedWith = of?.releases.get(release)?.slug?.id;
     this.releaseRuns.push({ release, slug: startedWith });
-    const volumes = of === undefined ? [] : volumesOf(view, of, RELEASE_TYPE);
+    const dyno = { type: RELEASE_TYPE, slug: of?.releases.get(release)?.slug ?? null };
+    const volumes =
+      of === undefined ? [] : oneOffVolumes(view, peerStatusesIn(this.state), { ...dyno, app: of });
     // The real agent refuses to start the command if a volume is on another peer or is stopped.
     const isAstray = volumes.some(({ peer, stopped }) => peer !== this.peer || stopped !== null);
     const status = isAstray || fate.readUInt8(0) < 64 ? 'failed' : 'succeeded';

@@ -93,5 +93,5 @@ function found(request: ApiRequest): Job {
 function shown(request: ApiRequest, job: Job): JobResource {
   const { jobs } = request.api;
   const status = { runs: jobs.runsOf(job.id), problem: jobs.problemOf(job), now: Date.now() };
-  return jobResource(request.view(), request.app(), job, status);
+  return jobResource(request.view(), request.peers(), request.app(), job, status);
 }

@@ -15,7 +15,9 @@ import { route } from '../router.ts';
 import { unmountedField } from '../../../src/api/dynos/type-mounts.ts';
 import { FORMAT_WITH_SKIPPED_ENTRYPOINTS } from '../../../src/ledger/format.ts';
 import { DOUBT_MS, hasMissedProbe } from '../../../src/hosts/membership/missed-probe.ts';
-import { volumesOf } from '../../../src/dynos/placement/slot-volumes.ts';
+import { currentSlug } from '../../../src/ledger/releases/current-release.ts';
+import type { Borrower } from '../../../src/ledger/volumes/lent-volumes.ts';
+import { oneOffVolumes } from '../../../src/dynos/placement/slot-volumes.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { placeShell } from '../database-shell.ts';
 import { inView } from './in-view.ts';
@@ -33,15 +35,19 @@ async function run(request: ApiRequest, params: Params): Promise<Reply<DynoResou
     request.mustHaveUpgraded(FORMAT_WITH_SKIPPED_ENTRYPOINTS, 'skip_entrypoint');
   const asked = { ...oneOffRequest(app, params), dyno: request.freshId('dyno') as DynoId };
   const shell = params.database_shell ?? null;
-  const wanted = shell === null ? asked : placeShell(request, asked, shell);
-  await waitForVolumeHost(request, grant, wanted.type ?? 'run');
+  const wanted = shell === null ? asked : placeShell(request, { ...asked, isTool: true }, shell);
+  await waitForVolumeHost(request, grant, borrowerOf(app, wanted));
   const oneOff = await api.localPeer.runOneOff(wanted, context);
   return created(present(request, grant, app, wanted, oneOff));
 }
 
-async function waitForVolumeHost(request: ApiRequest, grant: Grant, type: string): Promise<void> {
+function borrowerOf(app: App, { type = 'run', isTool }: OneOffRequest): Borrower {
+  return { app, type, slug: currentSlug(app), isTool };
+}
+
+async function waitForVolumeHost(request: ApiRequest, grant: Grant, dyno: Borrower): Promise<void> {
   const { localPeer } = request.api;
-  const volumes = volumesOf(request.view(), request.app(), type);
+  const volumes = oneOffVolumes(request.view(), request.peers(), dyno);
   const hasVerdict = (): boolean => !volumes.some(({ peer }) => hasMissedProbe(localPeer.peers(), peer));
   if (hasVerdict()) return;
   await inView(request, DOUBT_MS, hasVerdict);
@@ -89,5 +95,8 @@ function present(request: ApiRequest, grant: Grant, app: App, wanted: OneOffRequ
     crashes: 0,
     lastEnd: null,
   };
-  return { ...dynoResource(api.localPeer.view(), app, dyno, attachUrl), ...unmountedField(app, dyno.type) };
+  return {
+    ...dynoResource(api.localPeer.view(), app, dyno, attachUrl),
+    ...unmountedField(request.view(), request.peers(), borrowerOf(app, wanted)),
+  };
 }

@@ -75,7 +75,7 @@ export async function startBesideServer(
     KITH_SCRIPT: `set -- bash -c ${shellQuote(script)}\n${RUN}`,
   };
   const oneOff = { ...request, env, command: 'bash -c "$KITH_SCRIPT"', size, attach: { tty: null } };
-  const { attach } = await localPeer.runOneOff(oneOff, BY_KITH);
+  const { attach } = await localPeer.runOneOff({ ...oneOff, isTool: true }, BY_KITH);
   if (attach === null) throw new Error('An attached one-off dyno has no stream');
   return follow(attach);
 }

@@ -80,6 +80,8 @@ export async function moveLive(
   if (hasInstant) await Promise.all(parts.map((part) => verifyTarget(workParts, work, part)));
   // A deploy during a long copy brings another slug.
   if (!dequal(needed(), neededAtStart)) await prepare();
+  // What a job writes meanwhile is sent while the app still runs.
+  using _jobs = await work.withoutJobs(refs);
   if (performance.now() - startedAt > SHORT_MS) await copyAhead(feed, Promise.resolve(), closing);
   await mustBeDue?.();
   // Mounts and formations may have changed during a long copy.

@@ -47,7 +47,7 @@ export function moveVolume(
       return replicas.switchTo(ref, to, mustBeDue);
     }
     for (const each of refs) {
-      work.mustHaveNoOneOff(each);
+      work.mustHaveNoOneOff(each, true);
       mustAllowHold(view, work.must(each), 'move');
     }
     if (!isLive && canPrepare) await parts.mirrors.prepare(ref, to);

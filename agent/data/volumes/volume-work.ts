@@ -24,7 +24,12 @@ export type VolumeWorkParts = {
   /** Whether a local dyno may still write to the volume. */
   readonly isUsed: (volume: VolumeId) => boolean;
   /** A local one-off dyno that uses the volume, or null. */
-  readonly oneOffWith: (volume: VolumeId) => { readonly app: AppId; readonly name: string } | null;
+  readonly oneOffWith: (
+    volume: VolumeId,
+    mayWait: boolean,
+  ) => { readonly app: AppId; readonly name: string } | null;
+  /** See `OneOffs.outwait`. */
+  readonly outwaitJobs: (volumes: readonly VolumeId[], say: (doing: string) => void) => Promise<Disposable>;
   readonly closing: AbortSignal;
 };
 
@@ -91,8 +96,8 @@ export class VolumeWork {
 
   /**
    * Keeps the volume's dynos stopped while `work` runs. `work` receives the id of the hold, which `volume.move`
-   * requires. Throws `conflict` if a one-off dyno uses the volume: placement does not stop those, and a copy should not
-   * kill a user's shell.
+   * requires. Waits for jobs first. Throws `conflict` if another one-off dyno uses the volume: placement does not stop
+   * those, and a copy should not kill a user's shell.
    */
   held<T>(ref: VolumeRef, why: VolumeHold, work: (volume: Volume, hold: OpId) => Promise<T>): Promise<T> {
     return this.heldTogether([ref], why, (holdOf) => work(this.must(ref).volume, holdOf(ref)));
@@ -111,6 +116,7 @@ export class VolumeWork {
       if (hold === undefined) throw new Error('The volume.hold command succeeded without writing an op');
       return hold;
     };
+    using _ = await this.withoutJobs(refs);
     for (const ref of refs) this.mustHaveNoOneOff(ref);
     try {
       for (const ref of refs) {
@@ -127,10 +133,21 @@ export class VolumeWork {
     }
   }
 
-  /** @throws PlatformError `conflict` */
-  mustHaveNoOneOff(ref: VolumeRef): void {
+  /** Waits for the jobs on these volumes while their other dynos run. No job starts until the result is disposed. */
+  withoutJobs(refs: readonly VolumeRef[]): Promise<Disposable> {
+    const volumes = refs.map(({ volume }) => volume);
+    return this.#parts.outwaitJobs(volumes, (doing) => {
+      for (const volume of volumes) this.say(volume, doing);
+    });
+  }
+
+  /**
+   * @param mayWait leaves out the dynos that `withoutJobs` waits for
+   * @throws PlatformError `conflict`
+   */
+  mustHaveNoOneOff(ref: VolumeRef, mayWait: boolean = false): void {
     const { localPeer, oneOffWith } = this.#parts;
-    const oneOff = oneOffWith(ref.volume);
+    const oneOff = oneOffWith(ref.volume, mayWait);
     if (oneOff !== null) {
       const { name } = this.must(ref).volume;
       const user = oneOff.app === ref.app ? undefined : localPeer.view().apps.get(oneOff.app)?.name;

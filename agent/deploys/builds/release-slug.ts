@@ -9,7 +9,7 @@ import { releasesOfOps } from '../../../src/ledger/releases/release-history.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { fragileSingletons } from '../../../src/monitoring/problems/checks/apps.ts';
 import { otherUrlLines, urlToOpen } from '../../../src/lib/names/app-urls.ts';
-import { releaseVolumeWarnings } from '../../../src/deploys/builds/release-volumes.ts';
+import { releaseVolumeNotice } from './release-volumes.ts';
 import type { BuilderOptions } from './builder-options.ts';
 import { hostCount } from '../../../src/api/survival/live-copy.ts';
 
@@ -69,8 +69,11 @@ export async function releaseSlug(
         : ' !     Release command declared: this new release will not be available until the command succeeds.',
     );
   }
-  if (releaseCommandOf(slug) !== null)
-    for (const line of releaseVolumeWarnings(parts.localPeer.view(), app)) print(` !     ${line}`);
+  const notice =
+    releaseCommandOf(slug) === null
+      ? null
+      : releaseVolumeNotice(parts.localPeer.view(), parts.localPeer.peers(), app, slug);
+  if (notice !== null) print(` !     ${notice}`);
   for (const { message, hint } of fragileSingletons(parts.localPeer.view(), app))
     print(` !     ${message}. ${hint}`);
   print(`       Released ${release.label}`);

@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import { POSTDEPLOY_TYPE } from '../../../src/ledger/volumes/lent-volumes.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
 import type { Release } from '../../../src/ledger/releases/release-types.ts';
@@ -9,7 +10,6 @@ import { isFirstDeploy, postdeployByHand } from '../../../src/deploys/builds/pos
 import { visibleText } from '../../../src/lib/text/visible-text.ts';
 
 /** The prefix of the dyno's name. */
-const TYPE = 'postdeploy';
 
 /** A release command outlasts a lost connection or a killed agent, but only a setup then goes on to the script. */
 export function announcePostdeploy(
@@ -37,7 +37,7 @@ export async function runPostdeploy(
 ): Promise<{ readonly status: number | null } | null> {
   const command = release.slug?.setup?.postdeploy ?? null;
   if (command === null) return null;
-  const request = { app: app.id, command, env: {}, size: null, type: TYPE };
+  const request = { app: app.id, command, env: {}, size: null, type: POSTDEPLOY_TYPE };
   const by = { user, request: null };
   if (print === null) {
     await localPeer.runOneOff({ ...request, attach: null }, by);

@@ -21,6 +21,7 @@ import type { AppId, BlobId, DynoId, PeerId, ProcessType, ReleaseId } from '../.
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { RELEASE_TYPE } from '../../../src/ledger/releases/release-status.ts';
 import type { Release } from '../../../src/ledger/releases/release-types.ts';
+import type { Borrower } from '../../../src/ledger/volumes/lent-volumes.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import type { OneOff, OneOffRequest, LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { DynoRuntimeEvent, FoundDyno } from '../../../src/interfaces/runtime.ts';
@@ -43,6 +44,8 @@ export type ReleaseRunnerParts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'command'>;
   /** Starts a one-off dyno on this peer. */
   readonly start: (app: App, release: Release, request: OneOffRequest, size: string) => Promise<OneOff>;
+  /** Waits for the end of a copy that began after this peer was chosen. */
+  readonly untilFree: (dyno: Borrower) => Promise<void>;
   readonly stop: (dyno: DynoId) => void;
   readonly blobs: Blobs;
   readonly peersForReplication: () => readonly PeerId[];
@@ -137,6 +140,7 @@ export class ReleaseRunner {
       ttlMs: RELEASE_MS_MAX,
     };
     for (let attempt = 1; ; attempt += 1) {
+      if (attempt === 2) await this.#parts.untilFree({ app, type: RELEASE_TYPE, slug: release.slug });
       try {
         const started = this.#dynos.followNext(output, () => this.#parts.start(app, release, request, size));
         return { dyno: (await started).dyno, since: Date.now() };

@@ -7,6 +7,7 @@ import type { PeerFacts } from '../../../src/facts.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { SlugRef, Variant } from '../../../src/ledger/releases/release-types.ts';
 import { whyNoStart } from '../../../src/dynos/placement/host-needs.ts';
+import { whyVolumeWaits } from '../../../src/dynos/placement/slot-volumes.ts';
 import type { SlotVolume } from '../../../src/dynos/placement/types.ts';
 import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
 import { runsStack } from '../../../src/stacks.ts';
@@ -32,6 +33,11 @@ type Wanted = {
  * @throws PlatformError `no_capacity` if there are none, with the reason for each peer
  */
 export function peersWithRoom(peers: readonly PeerStatus[], wanted: Wanted): readonly PeerId[] {
+  const away = whyVolumeWaits(wanted.volumes, peers);
+  if (away !== null)
+    throw new PlatformError('no_capacity', `No host can run the command: its ${away}`, {
+      hint: 'Start that host, and try again. If it is dead, see `kith help volumes:recover`',
+    });
   const able: { readonly peer: PeerId; readonly freeMiB: number }[] = [];
   const obstacles: string[] = [];
   for (const { peer, name = peer, verdict, facts } of peers) {
@@ -55,7 +61,7 @@ function obstacleAt(facts: PeerFacts, wanted: Wanted): string | null {
   const arch = slug?.arch ?? 'any';
   const far = volumes.find(({ peer }) => peer !== facts.peer);
   if (far !== undefined) return `does not have its volume "${far.name}"`;
-  if (facts.draining) return 'is draining';
+  if (facts.draining && volumes.length === 0) return 'is draining';
   if (facts.runtimeDown !== undefined) return `cannot start dynos: ${facts.runtimeDown}`;
   if (arch !== 'any' && facts.arch !== arch) return `is ${facts.arch} while the slug is ${arch}`;
   if (slug?.format === 'image' && facts.runtime !== 'docker')

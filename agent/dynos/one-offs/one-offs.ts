@@ -13,6 +13,7 @@ import { withInternalHost } from '../../../src/lib/names/internal-host.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Release, SlugRef } from '../../../src/ledger/releases/release-types.ts';
 import { RELEASE_TYPE } from '../../../src/ledger/releases/release-status.ts';
+import type { Borrower } from '../../../src/ledger/volumes/lent-volumes.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import type { SlotVolume } from '../../../src/dynos/placement/types.ts';
 import { slugForCommand } from '../../../src/ledger/releases/type-images.ts';
@@ -44,6 +45,9 @@ import type { Exit } from '../../../src/api/dynos/attach-frames.ts';
 
 /** A one-off dyno runs for at most a day. */
 const LIFE_MS = 24 * 3_600_000;
+/** How long a copy waits for the jobs that were running, and again for those that began meanwhile. */
+const JOBS_WAIT_MS = 3_600_000;
+const FREE_WAIT_MS = 5 * 60_000;
 const DESTROYED = 'its app was destroyed';
 const EXPIRED = 'time limit reached';
 const NAME_NUMBERS = 10_000;
@@ -91,8 +95,8 @@ export type OneOffsParts = {
   readonly log: Logger;
   readonly holders: (blob: BlobId) => readonly PeerId[];
   readonly environment: (app: App, release: Release, name: string) => Record<string, string>;
-  /** The volumes that a process type mounts, according to the current ledger. */
-  readonly volumesOf: (app: AppId, type: string) => readonly SlotVolume[];
+  /** According to the current ledger. */
+  readonly volumesOf: (dyno: Borrower) => readonly SlotVolume[];
   readonly mountOf: MountOf;
   readonly leases: OneOffLeases;
   /** Called when a dyno has released its volumes. */
@@ -126,6 +130,8 @@ export class OneOffs implements Disposable {
   readonly #starting = new Map<DynoId, DynoRuntimeEvent | null>();
   /** Why Kith is stopping a dyno. Its command has then failed, even if it exits with status 0. */
   readonly #stopReasons = new Map<DynoId, string>();
+  /** The volumes of each copy that keeps new jobs waiting. */
+  readonly #barred = new Set<{ readonly volumes: readonly VolumeId[] }>();
   #watcher: OneOffWatcher | null = null;
 
   constructor(parts: OneOffsParts) {
@@ -216,8 +222,10 @@ export class OneOffs implements Disposable {
       size,
       phase: 'starting',
       since: Date.now(),
+      ...(request.isJob && { isJob: true }),
     };
-    const volumes = server === null ? this.#parts.volumesOf(app.id, type) : [];
+    const borrower = { app, type, slug: release.slug, isTool: request.isTool };
+    const volumes = server === null ? this.volumesOf(borrower, request.isJob === true) : [];
     mustBeHere(volumes, this.#parts.self, request.command);
     mustBeFree(volumes, request.command);
     // No `await` since the checks above, so any copy of these volumes that starts later waits for this dyno to exit.
@@ -372,11 +380,64 @@ export class OneOffs implements Disposable {
     this.stop(dyno, 'the lease of its volume ended');
   }
 
+  volumesOf(dyno: Borrower, isJob: boolean): readonly SlotVolume[] {
+    const barred = isJob ? [...this.#barred].flatMap(({ volumes }) => volumes) : [];
+    return this.#parts
+      .volumesOf(dyno)
+      .map((each) =>
+        each.stopped === null && barred.includes(each.volume)
+          ? { ...each, stopped: 'is being copied' }
+          : each,
+      );
+  }
+
+  /** Waits a few minutes for the end of a copy of the dyno's volumes. */
+  async untilFree(dyno: Borrower): Promise<void> {
+    const isFree = (): boolean => this.#parts.volumesOf(dyno).every(({ stopped }) => stopped === null);
+    await this.#parts.when(isFree, { withinMs: FREE_WAIT_MS, signal: this.#closing.signal });
+  }
+
+  /**
+   * Waits for the jobs and release commands that use these volumes, and keeps new jobs waiting until the result is
+   * disposed. Frequent jobs could otherwise prevent a copy for ever. They go on during the first wait, which a long job
+   * would otherwise make them miss.
+   * @param stopping ends the jobs, because a host that shuts down must hand its volumes over now
+   */
+  async outwait(
+    volumes: readonly VolumeId[],
+    stopping: AbortSignal,
+    say: (doing: string) => void,
+  ): Promise<Disposable> {
+    const users = (): readonly OneOffFact[] =>
+      [...this.#mounted.values()]
+        .filter((each) => this.#running.has(each.fact.dyno) && volumes.some((id) => each.volumes.has(id)))
+        .map(({ fact }) => fact);
+    const wait = async (): Promise<boolean> => {
+      const awaited = users();
+      // The copy is refused anyway beside a user's command.
+      if (awaited.length === 0 || !awaited.every(endsByItself)) return false;
+      say(`waiting for ${awaited.map(({ name }) => name).join(' and ')} to end`);
+      const haveEnded = (): boolean =>
+        stopping.aborted || awaited.every(({ dyno }) => !this.#running.has(dyno));
+      return await this.#parts.when(haveEnded, { withinMs: JOBS_WAIT_MS, signal: this.#closing.signal });
+    };
+    const haveEnded = await wait();
+    const bar = { volumes };
+    this.#barred.add(bar);
+    if (haveEnded) await wait();
+    if (stopping.aborted)
+      for (const { dyno, isJob } of users()) if (isJob) this.stop(dyno, 'its host shut down');
+    return { [Symbol.dispose]: () => void this.#barred.delete(bar) };
+  }
+
   /** A local one-off dyno that may still be using the volume, or null. */
-  withVolume(volume: VolumeId, isEndingCounted = true): OneOffFact | null {
+  withVolume(volume: VolumeId, isEndingCounted = true, areJobsCounted = true): OneOffFact | null {
     const isEnding = (dyno: DynoId): boolean => this.#removing.has(dyno) || this.#stopReasons.has(dyno);
     const found = [...this.#mounted].find(
-      ([dyno, { volumes }]) => volumes.has(volume) && (isEndingCounted || !isEnding(dyno)),
+      ([dyno, { fact, volumes }]) =>
+        volumes.has(volume) &&
+        (isEndingCounted || !isEnding(dyno)) &&
+        (areJobsCounted || !endsByItself(fact)),
     );
     return found?.[1].fact ?? null;
   }
@@ -515,4 +576,9 @@ export class OneOffs implements Disposable {
   #say(fact: OneOffFact, text: string): void {
     this.#parts.logs.append({ app: fact.app, source: 'heroku', process: fact.name, text });
   }
+}
+
+/** A job or a release command. */
+function endsByItself({ isJob, name }: OneOffFact): boolean {
+  return isJob === true || name.startsWith(`${RELEASE_TYPE}.`);
 }

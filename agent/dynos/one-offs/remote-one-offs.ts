@@ -33,6 +33,7 @@ const requestShape = z.object({
     attach: z.object({ tty: ttyShape, splitsOutput: z.boolean().exactOptional() }).nullable(),
     type: z.string().regex(PROCESS_TYPE_PATTERN).exactOptional(),
     skipsEntrypoint: z.literal(true).exactOptional(),
+    isTool: z.literal(true).exactOptional(),
     server: idShape<AppId>().exactOptional(),
     ttlMs: z
       .int()

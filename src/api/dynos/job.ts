@@ -1,4 +1,6 @@
 import type { JobRun, RunState } from '../../dynos/jobs/run-types.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import { currentSlug } from '../../ledger/releases/current-release.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Job, Overlap } from '../../ledger/jobs/job-types.ts';
 import { waitsForStart } from '../../ledger/jobs/jobs-of.ts';
@@ -54,7 +56,13 @@ export type JobRunResource = {
 
 type JobStatus = { readonly runs: readonly JobRun[]; readonly problem: string | null; readonly now: number };
 
-export function jobResource(view: View, app: App, job: Job, { runs, problem, now }: JobStatus): JobResource {
+export function jobResource(
+  view: View,
+  peers: readonly PeerStatus[],
+  app: App,
+  job: Job,
+  { runs, problem, now }: JobStatus,
+): JobResource {
   const isPaused = job.pause?.isPaused === true;
   return {
     id: job.id,
@@ -63,7 +71,7 @@ export function jobResource(view: View, app: App, job: Job, { runs, problem, now
     time_zone: job.zone,
     command: job.command,
     type: job.type,
-    ...unmountedField(app, job.type),
+    ...unmountedField(view, peers, { app, type: job.type, slug: currentSlug(app) }),
     size: job.size,
     timeout_seconds: job.timeoutSeconds,
     concurrency_policy: job.overlap,

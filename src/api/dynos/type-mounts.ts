@@ -1,5 +1,9 @@
 import type { App } from '../../ledger/apps/app-types.ts';
-import { lentTo } from '../../ledger/volumes/shares.ts';
+import { FORMAT_WITH_SAFE_DEFAULTS } from '../../ledger/format.ts';
+import { haveUpgraded } from '../../upgraded.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import type { View } from '../../ledger/view.ts';
+import { mountedByOneOff, type Borrower } from '../../ledger/volumes/lent-volumes.ts';
 
 /** The paths at which a process type mounts volumes. A one-off dyno or job of that type gets them too. */
 export type TypeMounts = { readonly type: string; readonly paths: readonly string[] };
@@ -15,12 +19,15 @@ export function typeMountsOf({ volumes, shares }: App): readonly TypeMounts[] {
     .toSorted((a, b) => Number(b.type === 'web') - Number(a.type === 'web') || a.type.localeCompare(b.type));
 }
 
-/** The paths at which other process types have volumes, while `type` has only files that end with its dyno. */
-export function unmountedField(app: App, type: string): { readonly unmounted?: readonly TypeMounts[] } {
-  const all = typeMountsOf(app);
-  const own = new Set(
-    all.find((each) => each.type === type)?.paths ?? lentTo(app, type).map(({ path }) => path),
-  );
+/** The paths at which other process types have volumes, while a one-off dyno has only files that end with it. */
+export function unmountedField(
+  view: View,
+  peers: readonly PeerStatus[],
+  dyno: Borrower,
+): { readonly unmounted?: readonly TypeMounts[] } {
+  const all = typeMountsOf(dyno.app);
+  const mounted = mountedByOneOff(view, dyno, haveUpgraded(peers, FORMAT_WITH_SAFE_DEFAULTS));
+  const own = new Set(mounted.map(({ path }) => path));
   const unmounted = all
     .map((each) => ({ type: each.type, paths: each.paths.filter((path) => !own.has(path)) }))
     .filter(({ paths }) => paths.length > 0);

@@ -4,7 +4,8 @@ import { containerRulesOf } from '../../ledger/containers/container-of.ts';
 import type { SlugRef } from '../../ledger/releases/release-types.ts';
 import { slugFor } from '../../ledger/releases/type-images.ts';
 import type { View } from '../../ledger/view.ts';
-import { mountedBy, sharesFrom } from '../../ledger/volumes/shares.ts';
+import { mountedByOneOff } from '../../ledger/volumes/lent-volumes.ts';
+import { sharesFrom } from '../../ledger/volumes/shares.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 
 /** A dyno that is about to start, with the slug of its release. */
@@ -12,10 +13,15 @@ export type Starter = { readonly app: App; readonly type: string; readonly slug:
 
 /** Whether dynos that may run as another user can write to the volume. A change of its owner would lock them out. */
 export function hasOtherWriters(view: Pick<View, 'apps'>, starter: Starter, id: VolumeId): boolean {
-  const { owner, volume } =
-    mountedBy(view, starter.app, starter.type).find((each) => each.volume?.id === id) ?? {};
+  const { owner, volume, share } =
+    mountedByOneOff(view, starter, true).find((each) => each.volume?.id === id) ?? {};
   // The mount was removed while this dyno was starting.
   if (owner == null || volume == null) return true;
+  const serving = currentSlug(starter.app);
+  const isBorrowed = (share ?? volume.mount)?.type !== starter.type;
+  // A release command may bring an image with another user, and the old image serves on if the command fails.
+  if (isBorrowed && serving !== null && serving.id !== starter.slug?.id)
+    if (serving.format === 'image' || starter.slug?.format === 'image') return true;
   const writers = [
     ...(volume.mount === null ? [] : [{ app: owner, type: volume.mount.type }]),
     ...sharesFrom(view, owner.id, id).filter(({ isReadOnly }) => !isReadOnly),

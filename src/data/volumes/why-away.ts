@@ -1,6 +1,7 @@
 import { backOffMs, NO_JITTER } from '../../back-off.ts';
 import { whyNotOn, whyUnfit } from '../databases/follower-hosts.ts';
 import { hasLeader } from '../databases/has-leader.ts';
+import type { OneOffFact } from '../../facts.ts';
 import type { AppId, PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -106,8 +107,10 @@ function whyBusy(sight: HomeSight, owned: OwnedVolume): string | null {
   const hosts = sight.peers.flatMap(({ verdict, facts }) => (verdict === 'alive' ? (facts ?? []) : []));
   for (const app of interruptedApps(sight, owned)) {
     if (newestOutcome(app)?.outcome.state === 'pending') return `"${app.name}" is being deployed`;
-    if (hosts.some(({ oneOffs }) => oneOffs.some((oneOff) => oneOff.app === app.id)))
-      return `"${app.name}" has a one-off dyno`;
+    // The move of a volume waits for the jobs on it, and keeps new ones waiting. Jobs may never leave a gap otherwise.
+    const isInTheWay = (oneOff: OneOffFact): boolean =>
+      oneOff.app === app.id && (oneOff.isJob !== true || isServer(owned.volume));
+    if (hosts.some(({ oneOffs }) => oneOffs.some(isInTheWay))) return `"${app.name}" has a one-off dyno`;
     // An app that keeps crashing here may well run at home.
     const isStarting = hosts.some(({ dynos }) =>
       dynos.some((dyno) => dyno.app === app.id && dyno.phase === 'starting' && dyno.crashes === 0),

@@ -14,15 +14,45 @@ import { activeLinks } from '../../lib/limits/volume-links.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import { AWAITED_TEXT, awaitedBy } from '../../ledger/volumes/awaited-volumes.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import { FORMAT_WITH_SAFE_DEFAULTS } from '../../ledger/format.ts';
+import { mountedByOneOff, type Borrower } from '../../ledger/volumes/lent-volumes.ts';
+import { haveUpgraded } from '../../upgraded.ts';
 
 type Apps = Pick<View, 'members' | 'apps'>;
 
 /** The `SlotVolume.stopped` text for each kind of hold. */
 const HOLDS = { move: 'is being moved', backup: 'is being backed up', restore: 'is being restored' } as const;
 
-/** The volumes that a process type's dynos mount, including its one-off dynos. */
+/** The volumes that a process type's dynos mount. */
 export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolume[] {
-  const mounted = mountedBy(view, app, type);
+  return slotVolumes(view, app, mountedBy(view, app, type));
+}
+
+/** The volumes that a one-off dyno mounts, including those that it borrows. */
+export function oneOffVolumes(
+  view: Apps,
+  peers: readonly PeerStatus[],
+  dyno: Borrower,
+): readonly SlotVolume[] {
+  return slotVolumes(
+    view,
+    dyno.app,
+    mountedByOneOff(view, dyno, haveUpgraded(peers, FORMAT_WITH_SAFE_DEFAULTS)),
+  );
+}
+
+/** Why a one-off dyno must wait for a volume, as in `volume "data" is being moved`. Null if none is in its way. */
+export function whyVolumeWaits(volumes: readonly SlotVolume[], peers: readonly PeerStatus[]): string | null {
+  for (const { name, peer, host = peer, stopped } of volumes) {
+    if (stopped !== null) return `volume "${name}" ${stopped}`;
+    if (!peers.some((each) => each.peer === peer && each.verdict === 'alive'))
+      return `volume "${name}" is on "${host}", which is not reachable`;
+  }
+  return null;
+}
+
+function slotVolumes(view: Apps, app: App, mounted: readonly Mounted[]): readonly SlotVolume[] {
   return mounted
     .flatMap(({ owner, volume, path, share }): readonly SlotVolume[] => {
       if (owner === null || volume === null) return share === null ? [] : [missing(share)];

@@ -27,7 +27,12 @@ export function containerRulesOf(app: App, type: string, slug: SlugRef): Contain
   const sources = sourcesOf(app, type, slug);
   const hasSystemMount = mountPaths(app, type).some((path) => isReservedPath(path, 'slug'));
   const webPort = type === 'web' ? slug.webPort : undefined;
-  if (!isPulled && webPort === undefined && sources.length === 0 && !hasSystemMount) return null;
+  const main = inheritedType(type, slug);
+  // The first dyno on a volume fills it from the image, so a command that borrows it must do that by the same rules.
+  const followsMain =
+    main !== null && mountPaths(app, main).length > 0 && containerRulesOf(app, main, slug) !== null;
+  if (!isPulled && webPort === undefined && sources.length === 0 && !hasSystemMount && !followsMain)
+    return null;
   const [inherited, own] = sources;
   const privileges = withInheritedNetwork(own, inherited);
   return {
@@ -45,12 +50,18 @@ export function containerFilesOf(app: App, type: string, slug: SlugRef): Readonl
   return new Map(sourcesOf(app, type, slug).flatMap(({ files }) => [...files]));
 }
 
+function sourcesOf(app: App, type: string, slug: SlugRef): readonly Container[] {
+  const main = inheritedType(type, slug);
+  return (main === null ? [type] : [main, type]).flatMap(
+    (name) => app.containers.get(name as ProcessType) ?? [],
+  );
+}
+
 /** One-off dynos, jobs and the release command start from the settings of the app's main process type. */
-function sourcesOf(app: App, type: string, { processTypes }: SlugRef): readonly Container[] {
+function inheritedType(type: string, { processTypes }: SlugRef): string | null {
   const declared = Object.keys(processTypes)
     .filter((name) => name !== RELEASE_TYPE)
     .sort();
-  const main = declared.includes('web') ? 'web' : declared[0];
-  const types = main === undefined || declared.includes(type) ? [type] : [main, type];
-  return types.flatMap((name) => app.containers.get(name as ProcessType) ?? []);
+  if (declared.includes(type)) return null;
+  return declared.includes('web') ? 'web' : (declared[0] ?? null);
 }

@@ -80,11 +80,7 @@ function volumeFault(
 }
 
 function typeFault(view: View, app: App, volume: Volume, { type, path, isShare }: Place): Fault | null {
-  // Volumes that one-off dynos only borrow give way.
-  const mounted = mountedBy(view, app, type).filter(
-    (other) => other.share !== null || other.volume?.mount?.type === type,
-  );
-  const others = mounted.filter((other) =>
+  const others = mountedBy(view, app, type).filter((other) =>
     isShare ? other.share?.path !== path : other.share !== null || other.volume?.id !== volume.id,
   );
   // Only the Docker runtime nests mounts. Shares require that, and so does an image's `VOLUME` inside another mount.

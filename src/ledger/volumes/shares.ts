@@ -18,7 +18,6 @@ export type Mounted = {
   readonly share: VolumeShare | null;
 };
 
-const ONE_OFF_TYPES = ['run', 'release'];
 const appsWithShares = valuesWhere((app: App) => app.shares.size > 0);
 const known = new WeakMap<View['apps'], ReadonlyMap<AppId, readonly AppShare[]>>();
 
@@ -47,24 +46,7 @@ export function mountedBy(view: Apps, app: App, type: string): readonly Mounted[
   const shares = [...app.shares.values()].filter(
     (share) => share.type === type && !own.some(({ path }) => path === share.path),
   );
-  if (own.length + shares.length === 0) return lentTo(app, type);
   return [...own, ...shares.map((share) => ({ ...sharedVolume(view, share), path: share.path, share }))];
-}
-
-/**
- * The volumes that were made from the files of `web`, or else of another type. Migrations must find those databases, so
- * one-off dynos and release commands get them too, unless they have mounts of their own.
- */
-export function lentTo(app: App, borrower: string): readonly Mounted[] {
-  if (!ONE_OFF_TYPES.includes(borrower)) return [];
-  const made = [...app.volumes.values()].flatMap((volume) =>
-    volume.links === undefined || volume.mount === null ? [] : { volume, ...volume.mount },
-  );
-  const types = made.map(({ type }): string => type).sort();
-  const chosen = types.includes('web') ? 'web' : types[0];
-  return made.flatMap(({ volume, type, path }) =>
-    type === chosen ? { owner: app, volume, path, share: null } : [],
-  );
 }
 
 /** Every process type that mounts a volume. */

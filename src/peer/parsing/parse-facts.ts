@@ -81,6 +81,7 @@ const oneOff = z.object({
   size: z.string().max(64),
   phase: z.enum(['starting', 'up']),
   since: z.number(),
+  isJob: z.literal(true).exactOptional(),
 });
 const disk = z.object({
   freeMiB: z.number(),

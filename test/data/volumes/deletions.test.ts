@@ -66,6 +66,7 @@ async function host() {
     onlineBackup: async () => null,
     isUsed: (): boolean => false,
     oneOffWith: (): object | null => null,
+    outwaitJobs: () => Promise.resolve(new DisposableStack()),
     mirrorEngine: { held: (): object[] => [] },
     mirrors: {
       barFailover: async (): Promise<boolean> => true,

@@ -59,12 +59,13 @@ test('a container image needs a peer with Docker', () => {
 });
 
 test('a one-off with a volume runs on the peer that has it, and nowhere else', () => {
-  const data = { name: 'data', peer: 'birch' } as unknown as SlotVolume;
+  const data = { name: 'data', peer: 'birch', stopped: null } as unknown as SlotVolume;
   const wanted = { slug: SLUG, size: 'Basic', volumes: [data] };
   expect(peersWithRoom([peer('ash'), peer('birch', promised('Basic'))], wanted)).toEqual(['birch']);
   expect(() => peersWithRoom([peer('ash'), peer('birch', {}, 'down')], wanted)).toThrow(
-    '"ash" does not have its volume "data", "birch" is down',
+    'its volume "data" is on "birch", which is not reachable',
   );
+  expect(peersWithRoom([peer('ash'), peer('birch', { draining: true })], wanted)).toEqual(['birch']);
 });
 
 test('skips and reports peers whose disk is too full or read-only', () => {

@@ -63,3 +63,28 @@ test('a one-off dyno does not start if its lease is already ending', async () =>
   await expect(starting).rejects.toThrow('the lease of its volume ended');
   expect(runtime.specs).toEqual([]);
 });
+
+test('a copy waits for jobs, and keeps new ones waiting only after the first have ended', async () => {
+  const stage = openStage();
+  const { oneOffs, runtime } = stage;
+  const { volume, copy } = MOUNT;
+  stage.volumes = [{ volume, copy, peer: '12D3KooWa' as PeerId, name: 'data', path: '/data', stopped: null }];
+  const request = { app: APP_ID, command: 'report', env: {}, size: null, attach: null, isJob: true } as const;
+  const start = (id: string) => oneOffs.start(app(), release, { ...request, dyno: id as DynoId }, 'Basic');
+  const end = (id: string) => {
+    runtime.exit(id as DynoId, 0);
+    return vi.advanceTimersByTimeAsync(0);
+  };
+  await start('first');
+  const onFree = vi.fn<(bar: Disposable) => void>();
+  void oneOffs.outwait([volume], new AbortController().signal, () => {}).then(onFree);
+  await start('second');
+  await end('first');
+  await expect(start('third')).rejects.toThrow('its volume "data" is being copied');
+  expect(onFree).not.toHaveBeenCalled();
+  await end('second');
+  onFree.mock.calls[0]![0][Symbol.dispose]();
+  await start('fourth');
+  using _ = await oneOffs.outwait([volume], AbortSignal.abort(), () => {});
+  expect(oneOffs.withVolume(volume, false)).toBeNull();
+});

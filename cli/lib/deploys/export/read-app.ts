@@ -130,13 +130,13 @@ async function readVolumes(api: Client, app: string): Promise<readonly AppVolume
   return lendToRelease([...volumes.values()]);
 }
 
-/** Migrations must find the databases that were kept from a dyno, as `lentTo` arranges in the cluster. */
+/** Migrations must find the app's files, as `mountedByOneOff` arranges in the cluster. */
 function lendToRelease(volumes: readonly AppVolume[]): readonly AppVolume[] {
   if (volumes.some(({ mounts }) => mounts.some(({ type }) => type === 'release'))) return volumes;
-  const types = volumes.flatMap(({ links, mounts }) => (links && mounts[0]?.type) ?? []).sort();
+  const types = volumes.flatMap(({ mounts }) => mounts.map(({ type }) => type)).sort();
   const lender = types.includes('web') ? 'web' : types[0];
   return volumes.map((volume) => {
-    const mount = volume.links && volume.mounts.find(({ type }) => type === lender);
+    const mount = volume.mounts.find(({ type }) => type === lender);
     return mount ? { ...volume, mounts: [...volume.mounts, { ...mount, type: 'release' }] } : volume;
   });
 }
