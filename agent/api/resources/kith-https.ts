@@ -10,11 +10,10 @@ import { isUnderLocalRoot } from '../../../src/lib/names/local-root-names.ts';
 import { bareHost } from '../../../src/lib/outside/ip-address.ts';
 import { sealPair } from '../../network/lib/certificates/seal-pair.ts';
 import { ok, type ApiRequest } from '../api.ts';
-import { appleProfile } from '../apple-profile.ts';
 import { createDomainCa } from '../ca.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { TRUST_PAGE_POLICY, trustPage, type DeviceRoot } from '../trust-page.ts';
+import type { DeviceRoot } from '../trust-page.ts';
 
 const ENABLE_HINT = 'An admin can set one up: kith certs:cluster:add home.lan';
 
@@ -101,25 +100,32 @@ function localRoot({ api }: ApiRequest): DeviceRoot {
   });
 }
 
-function sendPage(request: ApiRequest, root: DeviceRoot): null {
+async function sendPage(request: ApiRequest, root: DeviceRoot): Promise<null> {
+  const { trustPage } = await import('../trust-page.ts');
   const { socket } = request.message;
   const url = new URL('https://localhost/');
   url.host = request.message.headers.host ?? '';
   if (root.domain !== null) url.host = `kith.${root.domain}:${socket.localPort}`;
   else if (!isUnderLocalRoot(bareHost(url.hostname))) url.host = `${DASHBOARD_NAME}:${socket.localPort}`;
-  return send(request, 'text/html; charset=utf-8', trustPage(root, url.origin));
+  return await send(request, 'text/html; charset=utf-8', trustPage(root, url.origin));
 }
 
 /** With a certificate type, Android's browsers open an installer that rejects authorities instead of saving the file. */
-function sendRoot(request: ApiRequest, { cert }: DeviceRoot): null {
+function sendRoot(request: ApiRequest, { cert }: DeviceRoot): Promise<null> {
   return send(request, 'application/octet-stream', cert.toString());
 }
 
-function sendProfile(request: ApiRequest, root: DeviceRoot): null {
-  return send(request, 'application/x-apple-aspen-config', appleProfile(root, request.view().cluster ?? ''));
+async function sendProfile(request: ApiRequest, root: DeviceRoot): Promise<null> {
+  const { appleProfile } = await import('../apple-profile.ts');
+  return await send(
+    request,
+    'application/x-apple-aspen-config',
+    appleProfile(root, request.view().cluster ?? ''),
+  );
 }
 
-function send(request: ApiRequest, type: string, body: string): null {
+async function send(request: ApiRequest, type: string, body: string): Promise<null> {
+  const { TRUST_PAGE_POLICY } = await import('../trust-page.ts');
   request.response.writeHead(200, {
     'Content-Type': type,
     'Content-Length': Buffer.byteLength(body),
