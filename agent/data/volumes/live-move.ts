@@ -81,7 +81,7 @@ export async function moveLive(
   // A deploy during a long copy brings another slug.
   if (!dequal(needed(), neededAtStart)) await prepare();
   // What a job writes meanwhile is sent while the app still runs.
-  using _jobs = await work.withoutJobs(refs);
+  using _ = await work.withoutJobs(refs);
   if (performance.now() - startedAt > SHORT_MS) await copyAhead(feed, Promise.resolve(), closing);
   await mustBeDue?.();
   // Mounts and formations may have changed during a long copy.
