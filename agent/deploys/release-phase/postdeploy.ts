@@ -9,8 +9,6 @@ import { LinePrinter } from './print-lines.ts';
 import { isFirstDeploy, postdeployByHand } from '../../../src/deploys/builds/postdeploy.ts';
 import { visibleText } from '../../../src/lib/text/visible-text.ts';
 
-/** The prefix of the dyno's name. */
-
 /** A release command outlasts a lost connection or a killed agent, but only a setup then goes on to the script. */
 export function announcePostdeploy(
   { app, release }: { readonly app: App; readonly release: Release },
