@@ -15,8 +15,10 @@ import { readZstd } from './archives/zstd-files.ts';
 
 type Parts = {
   readonly blobs: Pick<Blobs, 'fetch' | 'path'>;
-  readonly localPeer: Pick<LocalPeer, 'view' | 'peers'>;
+  readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'open'>;
 };
+
+type Start = { readonly home: string; readonly env: readonly string[] };
 
 /** The usual home, from which a first slug moves too. */
 const HOME = '/app';
@@ -26,12 +28,14 @@ const PROFILE_BYTES_MAX = 64 * 1024;
 /**
  * Refuses code whose processes start in another folder than the current code's, if that strands a mount.
  * The makers of a pulled image keep its paths. Code that cannot be read is no obstacle, because a deploy is its cure.
+ * @param config the vars with which the new code will run
  */
 export async function mustKeepMounts(
   parts: Parts,
   app: App,
   slug: SlugRef,
   signal: AbortSignal,
+  config: App['config'] = app.config,
 ): Promise<void> {
   const former = currentRelease(app)?.slug ?? null;
   if (!hasMountsToKeep(app) || former?.id === slug.id || (former?.origin ?? slug.origin) !== undefined)
@@ -39,29 +43,44 @@ export async function mustKeepMounts(
   if (former === null && slug.format === 'image') return;
   const [from, to] = await Promise.all(
     [former, slug].map(async (each) =>
-      each === null ? HOME : await homeOf(parts, each, signal).catch(() => null),
+      each === null ? { home: HOME, env: [] } : await startOf(parts, each, signal).catch(() => null),
     ),
   );
   if (from == null || to == null) return;
+  const values = [...to.env, ...valuesOf(parts, app, config)];
   const homeFor = (type: ProcessType, code: SlugRef | null, home: string): string => {
     const own = code?.format === 'image' ? app.containers.get(type)?.settings.workingDir : undefined;
     return posix.resolve('/', own ?? home).replace(/^\/$/, '');
   };
   mustStrandNothing(parts.localPeer.view(), app, (type) => ({
-    from: homeFor(type, former, from),
-    to: homeFor(type, slug, to),
+    from: homeFor(type, former, from.home),
+    to: homeFor(type, slug, to.home),
+    values,
   }));
 }
 
-async function homeOf(
+function valuesOf({ localPeer }: Parts, app: App, config: App['config']): readonly string[] {
+  return [...config].flatMap(([key, { value }]) => {
+    try {
+      return value === null ? [] : localPeer.open(app.id, key, value);
+    } catch {
+      // This host lacks the key.
+      return [];
+    }
+  });
+}
+
+async function startOf(
   { blobs, localPeer }: Parts,
   { id, format }: SlugRef,
   signal: AbortSignal,
-): Promise<string> {
+): Promise<Start> {
   const alive = localPeer.peers().flatMap(({ peer, verdict }) => (verdict === 'alive' ? peer : []));
   await blobs.fetch(id, alive, signal);
-  if (format !== 'image') return posix.join(HOME, folderInProfile(await profileIn(blobs.path(id))));
-  return parseImageConfig(await readFile(blobs.path(id), 'utf8')).config.WorkingDir ?? '';
+  if (format !== 'image')
+    return { home: posix.join(HOME, folderInProfile(await profileIn(blobs.path(id)))), env: [] };
+  const { WorkingDir, Env } = parseImageConfig(await readFile(blobs.path(id), 'utf8')).config;
+  return { home: WorkingDir ?? '', env: Env ?? [] };
 }
 
 /** A slug's entries are sorted, so this reads only its beginning. */

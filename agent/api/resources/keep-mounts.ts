@@ -6,8 +6,13 @@ import type { Api } from '../api.ts';
 const FETCH_MS_MAX = 15_000;
 
 /** `mustKeepMounts`, for a request that releases finished code. */
-export async function keepMounts(api: Api, app: App, slug: SlugRef | null | undefined): Promise<void> {
+export async function keepMounts(
+  api: Api,
+  app: App,
+  slug: SlugRef | null | undefined,
+  config?: App['config'],
+): Promise<void> {
   if (slug == null) return;
   const { mustKeepMounts } = await import('../../lib/must-keep-mounts.ts');
-  await mustKeepMounts(api, app, slug, AbortSignal.timeout(FETCH_MS_MAX));
+  await mustKeepMounts(api, app, slug, AbortSignal.timeout(FETCH_MS_MAX), config);
 }

@@ -57,8 +57,13 @@ async function create(
   if (params.force === true)
     mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_FALLBACKS, 'forced releases');
   const command = commandOf(request.app(), params);
-  const slug = 'slug' in command ? command.slug : request.app().releases.get(command.to)?.slug;
-  await keepMounts(request.api, request.app(), slug);
+  const target = 'to' in command ? request.app().releases.get(command.to) : undefined;
+  await keepMounts(
+    request.api,
+    request.app(),
+    'slug' in command ? command.slug : target?.slug,
+    target?.config,
+  );
   const ops = await request.command(command);
   const app = request.app();
   return created(presentRelease(request, app, madeRelease(app, ops)));

@@ -11,7 +11,12 @@ import { visibleText } from '../../../lib/text/visible-text.ts';
 import { nameOf } from './paths.ts';
 
 /** The homes of a process type, as absolute paths without a final slash. So the root is empty. */
-export type Move = { readonly from: string; readonly to: string };
+export type Move = {
+  readonly from: string;
+  readonly to: string;
+  /** The values in the new code's environment. A path that one names in full is found from any home. */
+  readonly values: readonly string[];
+};
 
 type Stranded = {
   readonly what: string;
@@ -55,7 +60,7 @@ export function mustStrandNothing(view: View, app: App, moveOf: (type: ProcessTy
     ),
     {
       hint: visibleText(
-        `To keep the files, ${steps.join(', then ')}. If the app names the old path in full, change that too`,
+        `To keep the files, ${steps.join(', then ')}. If the app names the old path in full, the mount can stay once a config var of the new release has that path`,
       ),
     },
   );
@@ -92,8 +97,15 @@ function* strandedMounts(view: View, app: App, moveOf: (type: ProcessType) => Mo
 }
 
 /** Null if the path need not move. Every path is below the root, so that home says nothing. */
-function movedPath({ from, to }: Move, path: string): string | null {
+function movedPath({ from, to, values }: Move, path: string): string | null {
   if (from === to || from === '' || !path.startsWith(`${from}/`)) return null;
+  if (values.some((value) => namesInFull(value, path))) return null;
   const hasMoved = to.startsWith(`${from}/`) && `${path}/`.startsWith(`${to}/`);
   return hasMoved ? null : to + path.slice(from.length);
+}
+
+/** True for `/app/data/db` and `sqlite:////app/data`, but not for `./app/data` or `/app/database`. */
+function namesInFull(value: string, path: string): boolean {
+  const around = value.split(path);
+  return around.slice(1).some((after, at) => !/[\w.~})-]$/.test(around[at] ?? '') && !/^[\w.-]/.test(after));
 }

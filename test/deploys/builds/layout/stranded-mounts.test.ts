@@ -11,12 +11,17 @@ const volumeAt = (path: string, links?: string[]) => ({
   volumes: new Map([['v', { name: 'data', mount: { type: 'web', path }, links }]]),
 });
 const container = (fields: object) => ({ containers: new Map([['web', { settings: {}, ...fields }]]) });
+const varOf = (value: string) => ({ config: new Map([['DATA', { value: Buffer.from(value) }]]) });
 
 test.each<[string, string, object, string | null]>([
   ['/app', '/srv/', volumeAt('/app/data'), '`kith volumes:mount data web:/srv/data -a shop`'],
   ['/app', '/srv', volumeAt('/srv/data'), null],
   ['/app', '/srv', volumeAt('/application'), null],
   ['/app', '/app/', volumeAt('/app/data'), null],
+  ['/app', '/app/api', { ...volumeAt('/app/data'), ...varOf('/app/data') }, null],
+  ['/app', '/app/api', { ...volumeAt('/app/data'), ...varOf('sqlite:////app/data/db') }, null],
+  ['/app', '/app/api', { ...volumeAt('/app/data'), ...varOf('./app/data /app/database') }, 'a config var'],
+  ['/app', '/srv', volumeAt('/app/media'), null],
   ['', '/app', volumeAt('/data'), null],
   ['/app', '/srv', { ...volumeAt('/app/data'), ...container({ settings: { workingDir: '/app' } }) }, null],
   ['/app', '/srv', { ...volumeAt('/app/data'), group: {} }, null],
@@ -38,15 +43,26 @@ test.each<[string, string, object, string | null]>([
   const [blobs, localPeer] = [new FileBlobs(dir.path), new FakeHost()];
   const imageIn = async (WorkingDir: string): Promise<SlugRef> => {
     const rootfs = { diff_ids: [`sha256:${'a'.repeat(64)}`] };
-    const config = JSON.stringify({ os: 'linux', architecture: 'amd64', config: { WorkingDir }, rootfs });
+    const config = JSON.stringify({
+      os: 'linux',
+      architecture: 'amd64',
+      config: { WorkingDir, Env: ['MEDIA=/app/media'] },
+      rootfs,
+    });
     const blob = await blobs.write(Readable.from([Buffer.from(config)]));
     const plain = { commit: null, buildpack: null, source: null, processTypes: {} };
     return { ...blob, ...plain, arch: 'x64', stack: 'container', format: 'image' };
   };
-  const { id } = localPeer.createApp('shop', fields);
+  const { id, config } = localPeer.createApp('shop', fields);
   localPeer.rollback(id, await imageIn(from));
   const { signal } = new AbortController();
-  const hint = await mustKeepMounts({ blobs, localPeer }, localPeer.app(id), await imageIn(to), signal).then(
+  const hint = await mustKeepMounts(
+    { blobs, localPeer },
+    localPeer.app(id),
+    await imageIn(to),
+    signal,
+    config,
+  ).then(
     () => null,
     (error: PlatformError) => error.hint,
   );
