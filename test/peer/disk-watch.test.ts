@@ -57,6 +57,7 @@ test.for(['rm -r data', 'rm -r data/store', 'mv data old; cp -a old data'])(
 test.for([
   ['full', 'fallocate -l $(($(stat -fc "%a*%S" .) - 2000000)) ballast', 'rm ballast'],
   ['read-only', 'mount --bind -o ro . .', 'cd ..; umount -l volumes'],
+  ['missing', 'cd ..; umount -l volumes', 'cd ..; mount -t tmpfs tmpfs volumes; touch volumes/.probe'],
   ['hung', 'fsfreeze -f .', 'fsfreeze -u .'],
 ])('reports a disk of volumes that is %s, until it works again', DISKS, async ([trouble, fault, repair]) => {
   const { sh, facts, watch } = await watched();

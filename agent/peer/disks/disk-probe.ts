@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { constants, open, readFile, realpath, rmdir, stat, statfs } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Child, NO_DEADLINE } from '../../../outside/run.ts';
 import { mountOf, parseMounts, type Mount } from '../../../src/dynos/folders/mount-table.ts';
 import { SOUND_DISK, stepDiskHealth } from '../../../src/lib/limits/disk-health.ts';
@@ -79,6 +79,7 @@ export class DiskProbe {
     const found = await unlessMissing(stat(this.#anchor, { bigint: true }));
     const identity = found === null ? undefined : `${found.dev} ${found.ino}`;
     this.#identity ??= identity;
+    if (identity !== this.#identity && (await this.#isMountedAgain())) this.#identity = identity;
     if (identity === this.#identity) return true;
     this.#see(MISSING);
     return false;
@@ -93,6 +94,18 @@ export class DiskProbe {
       freeInodes: files === 0 ? Infinity : ffree,
     };
     this.#see({ tag: 'room', room: this.room });
+  }
+
+  /**
+   * A disk may get another device number at each mount, and a share other inode numbers at any time. Files that are
+   * still open would stay on the old mount, so this holds only without an anchor.
+   */
+  async #isMountedAgain(): Promise<boolean> {
+    if (this.#anchor !== this.#dir) return false;
+    const [probe, outer] = await Promise.all(
+      [join(this.#dir, '.probe'), dirname(this.#dir)].map((path) => unlessMissing(stat(path))),
+    );
+    return probe != null && probe.dev !== outer?.dev;
   }
 
   #see(sight: DiskSight): void {
