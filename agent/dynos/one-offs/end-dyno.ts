@@ -25,6 +25,13 @@ export const HANG_UP: EndPlan = {
 /** No client attached in time. https://devcenter.heroku.com/articles/error-codes#r13-attach-error */
 export const ABSENT: EndPlan = { ...HANG_UP, asking: 'No client attached. Sending SIGHUP to all processes' };
 
+/** A shell ignores SIGTERM, and the app would be down for as long as its volume waits for the shell. */
+export const GIVE_WAY: EndPlan = {
+  ...HANG_UP,
+  times: 1,
+  asking: 'Its host is shutting down. Sending SIGHUP to all processes',
+};
+
 export const STOP: EndPlan = {
   signal: 'SIGTERM',
   times: 1,

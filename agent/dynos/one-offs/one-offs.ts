@@ -28,7 +28,7 @@ import { UNTIL_STUCK, type KeptChore } from '../../lib/chores/chore-types.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { AttachStream } from './attach-stream.ts';
-import { ABSENT, endDyno, HANG_UP, STOP, type EndPlan } from './end-dyno.ts';
+import { ABSENT, endDyno, GIVE_WAY, HANG_UP, STOP, type EndPlan } from './end-dyno.ts';
 import { commandOf } from './one-off-command.ts';
 import { oneOffLabels, readOneOffLabels } from './one-off-labels.ts';
 import type { OneOffLeases } from './one-off-leases.ts';
@@ -132,6 +132,7 @@ export class OneOffs implements Disposable {
   readonly #stopReasons = new Map<DynoId, string>();
   /** The volumes of each copy that keeps new jobs waiting. */
   readonly #barred = new Set<{ readonly volumes: readonly VolumeId[] }>();
+  #isLeaving = false;
   #watcher: OneOffWatcher | null = null;
 
   constructor(parts: OneOffsParts) {
@@ -401,7 +402,7 @@ export class OneOffs implements Disposable {
    * Waits for the jobs and release commands that use these volumes, and keeps new jobs waiting until the result is
    * disposed. Frequent jobs could otherwise prevent a copy for ever. They go on during the first wait, which a long job
    * would otherwise make them miss.
-   * @param stopping ends the jobs, because a host that shuts down must hand its volumes over now
+   * @param stopping ends the wait. Only after `giveWay` does it end the jobs, which outlast an agent's restart
    */
   async outwait(
     volumes: readonly VolumeId[],
@@ -425,9 +426,19 @@ export class OneOffs implements Disposable {
     const bar = { volumes };
     this.#barred.add(bar);
     if (haveEnded) await wait();
-    if (stopping.aborted)
+    if (this.#isLeaving)
       for (const { dyno, isJob } of users()) if (isJob) this.stop(dyno, 'its host shut down');
     return { [Symbol.dispose]: () => void this.#barred.delete(bar) };
+  }
+
+  /** Ends users' commands on volumes, which a host that shuts down must hand over first. They would end with it anyway. */
+  giveWay(): void {
+    this.#isLeaving = true;
+    for (const [dyno, { fact, volumes }] of this.#mounted) {
+      if (volumes.size === 0 || endsByItself(fact) || !this.#running.has(dyno)) continue;
+      this.#stopReasons.set(dyno, 'its host shut down');
+      this.#end(dyno, GIVE_WAY);
+    }
   }
 
   /** A local one-off dyno that may still be using the volume, or null. */

@@ -85,6 +85,16 @@ test('a copy waits for jobs, and keeps new ones waiting only after the first hav
   await end('second');
   onFree.mock.calls[0]![0][Symbol.dispose]();
   await start('fourth');
+  (await oneOffs.outwait([volume], AbortSignal.abort(), () => {}))[Symbol.dispose]();
+  // The job outlasts a restart of the agent, but neither it nor a shell holds up a shutdown.
+  expect(oneOffs.withVolume(volume, false)).toMatchObject({ dyno: 'fourth' });
+  await oneOffs.start(
+    app(),
+    release,
+    { app: APP_ID, dyno, command: 'bash', env: {}, size: null, attach: null },
+    'Basic',
+  );
+  oneOffs.giveWay();
   using _ = await oneOffs.outwait([volume], AbortSignal.abort(), () => {});
   expect(oneOffs.withVolume(volume, false)).toBeNull();
 });
