@@ -26,6 +26,7 @@ import {
   untilFileNamed,
   WROTE_STATUS,
 } from '../lib/data/databases/psql-files.ts';
+import { CliError } from '../lib/line/cli-error.ts';
 import { terminalOf } from '../lib/line/terminal.ts';
 import { mustBeUtf8 } from '../lib/data/databases/must-be-utf8.ts';
 import type { Context } from '../lib/line/context.ts';
@@ -40,6 +41,10 @@ const LEAVE_APP = ['mkdir -p .sql', 'cd .sql'];
 
 /** A command that only prepares the session. */
 const SETTING = /^\s*(?:\\p?set|\\timing|set)\b[^;]*(?:;\s*)?$/i;
+
+/** After `-c`, this reads the input of `psql`. In a script, `stdin` means the script itself, and only `pstdin` does. */
+const COPIES_INPUT = /(?:^|;)\s*\\?copy\s[^;]*\bfrom\s+stdin\b/i;
+const COPIES_PSTDIN = /^\s*\\copy\s[^;]*\bfrom\s+pstdin\b/i;
 
 type Step = { readonly flag: '-c' | '-f'; readonly text: string };
 
@@ -105,6 +110,13 @@ function mustNotLoseFile(command: string): void {
   if (read !== null && (isAbsolute(read) || read.startsWith('~'))) throw cannotRead(read);
 }
 
+/** The upload takes the place of the user's input, so `psql` would copy no rows, and exit with 0. */
+function inputIsTaken(): CliError {
+  return new CliError('psql cannot read piped rows while it also reads files', {
+    hint: "Save the rows in a file, and load that with `\\copy TABLE from 'FILE'`",
+  });
+}
+
 async function runWithoutFiles(
   context: Context,
   url: URL,
@@ -146,16 +158,21 @@ async function uploadAndRun(
   const args = [...client.args];
   const files: SqlFiles[] = [];
   const dir = portablePath(world.cwd);
+  const check = (line: string): void => {
+    mustNotLoseFile(line);
+    if (COPIES_PSTDIN.test(line)) throw inputIsTaken();
+  };
   for (const { flag, text } of steps) {
     if (flag === '-c') {
+      if (COPIES_INPUT.test(text)) throw inputIsTaken();
       args.push(flag, text);
-      files.push(await findFilesOf(text, world.cwd, mustNotLoseFile));
+      files.push(await findFilesOf(text, world.cwd, check));
       continue;
     }
     if (text === '-' && world.stdin.readableEnded) continue;
     const path = await regularFile(context, text, pipes);
     await mustHaveFormat(path, text, 'sql');
-    files.push(await findSqlFiles(path, world.cwd, mustNotLoseFile));
+    files.push(await findSqlFiles(path, world.cwd, check));
     args.push(flag, posix.relative(dir, portablePath(path)));
   }
   await mustBeUtf8(files.flatMap((each) => [...each.values()].map(({ path }) => path)));

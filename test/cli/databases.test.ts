@@ -170,6 +170,16 @@ test.each([
   expect(/cannot [a-z]+ "[^"]+"/.exec(said)?.[0]).toBe(error);
 });
 
+test.each([
+  ['SELECT 1', '\\copy cats from stdin csv', true],
+  ['SELECT 1', 'TRUNCATE cats; COPY cats (name) FROM STDIN', true],
+  ['\\copy cats from pstdin\n', 'SELECT 1', true],
+  ['\\copy cats from stdin\nTom\n\\.\n', "SELECT 'copy cats from stdin'", false],
+])('pg:psql refuses piped rows that its upload would displace: %j, %j', async (sql, command, isRefused) => {
+  const { said } = await runInDyno(['pg:psql', '-f', 'FILE', '-c', command], sql);
+  expect(said.includes('cannot read piped rows')).toBe(isRefused);
+});
+
 test('a piped script ends before the line that names a file, wherever its chunks end', async () => {
   const start = "\\set a 1\nSELECT 'é \\i x';\r\n\\N\t1\n";
   const script = Buffer.from(`${start}  \\i more.sql\nDELETE FROM cats;\n`);
