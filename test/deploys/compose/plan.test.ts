@@ -21,7 +21,7 @@ test.each([
 });
 
 test("reads env files by Compose's rules", () => {
-  const text = `# note\r\nexport A=$SET#1 # note\nB='$SET' # note\nC="\\$SET\\n\${A}\nend"\nD: 1\nSET\nNONE\nF=#abc\nG= # it's "later"\nh.i=1\nE=`;
+  const text = `# note\r\nexport A=$SET#1 # note\nB='$SET' # note\nC="\\$SET\\n\${A}\nend"\nD: 1\nSET\nNONE\nF=#abc\nG= #Tr0ub4dor # note\nh.i=1\nE=`;
   expect(Object.fromEntries(parseDotenv(text, '.env', scope()))).toEqual({
     A: 'x#1',
     B: '$SET',
@@ -30,7 +30,7 @@ test("reads env files by Compose's rules", () => {
     SET: 'x',
     E: '',
     F: '#abc',
-    G: '',
+    G: '#Tr0ub4dor',
     'h.i': '1',
   });
 });

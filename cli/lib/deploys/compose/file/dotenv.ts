@@ -5,9 +5,9 @@ import { interpolate, notePasted, type Scope } from './interpolate.ts';
 import { readVariable } from './reading.ts';
 
 const BLANK = /^\s*(?:#.*\s*)*/;
-/** A `#` starts a comment only after a blank, so `A=#b` has a value and `A= # b` is empty. */
+/** Compose skips the blanks before a value first, so both `A=#b` and `A= #b` have the value `#b`. */
 const ENTRY =
-  /^(?:export[ \t]+)?([\p{L}\p{N}_.[\]-]+)[ \t]*(?:[=:](?:[ \t]+#.*|[ \t]*)("[^"\\]*(?:\\[^][^"\\]*)*"|'[^'\\]*(?:\\[^][^'\\]*)*'|.*)|(?=\n|$))/u;
+  /^(?:export[ \t]+)?([\p{L}\p{N}_.[\]-]+)[ \t]*(?:[=:][ \t]*("[^"\\]*(?:\\[^][^"\\]*)*"|'[^'\\]*(?:\\[^][^'\\]*)*'|.*)|(?=\n|$))/u;
 const RAW_ENTRY = /^([^\s=]+)(?:=(.*)|(?=\n|$))/;
 const ESCAPES: Readonly<Record<string, string>> = {
   a: '\u0007',
