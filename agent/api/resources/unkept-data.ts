@@ -6,6 +6,8 @@ import { z } from 'zod';
 import type { EndedDataResource } from '../../../src/api/data/ended-data.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
+import { FORMAT_WITH_SAFE_DEFAULTS } from '../../../src/ledger/format.ts';
+import { haveUpgraded } from '../../../src/upgraded.ts';
 import { newestReleases } from '../../../src/ledger/releases/release-history.ts';
 
 export const unkeptRoutes = [
@@ -34,5 +36,9 @@ export async function endedDataOf(
   agoMs: number,
   type?: string,
 ): Promise<readonly EndedDataResource[]> {
-  return endedResources(app, await request.api.unkept.fates(app.id, Math.max(0, agoMs)), type);
+  const fates = await request.api.unkept.fates(app.id, Math.max(0, agoMs));
+  if (fates.length === 0 || !haveUpgraded(request.peers(), FORMAT_WITH_SAFE_DEFAULTS))
+    return endedResources(app, fates, type);
+  const { withoutDeclared } = await import('./declared-fates.ts');
+  return endedResources(app, withoutDeclared(app, fates), type);
 }
