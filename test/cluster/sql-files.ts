@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { Peer } from './peer.ts';
@@ -33,7 +33,10 @@ export async function expectSqlFilesToRun(peer: Peer, app: string, cwd: string):
   expect([stopped.status, stopped.stdout]).toEqual([1, expect.not.stringContaining('went on')]);
 
   const exported = `\\copy (SELECT generate_series(1, ${ROWS})) to 'my db/out.csv' csv`;
+  writeFileSync(join(cwd, 'my db/out.csv'), '', { mode: 0o640 });
+  const { mode } = statSync(join(cwd, 'my db/out.csv'));
   expect((await psql('-c', exported)).status).toBe(0);
+  expect(statSync(join(cwd, 'my db/out.csv')).mode).toBe(mode);
   expect((await psql('-c', "\\copy dogs to 'my db/out.csv'")).status).toBe(1);
   expect(readFileSync(join(cwd, 'my db/out.csv'), 'utf8')).toBe(
     Array.from({ length: ROWS }, (_, at) => `${at + 1}\n`).join(''),

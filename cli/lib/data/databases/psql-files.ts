@@ -46,7 +46,8 @@ export async function copyToFile(
     throw fileError(named, error);
   };
   await access(dirname(path), constants.W_OK).catch(fail);
-  if ((await stat(path).catch(() => null))?.isFile() === false) fail('it is not a regular file');
+  const former = await stat(path).catch(() => null);
+  if (former?.isFile() === false) fail('it is not a regular file');
   const mark = randomBytes(8).toString('hex');
   const stdout = new PassThrough();
   const ran = runDatabaseClient(context, url, {
@@ -71,9 +72,8 @@ export async function copyToFile(
     }
     if ((await ran) !== 0) throw new Error('psql failed');
   }
-  const saved = replaceFile(path, rows(), { draft: `${path}.${mark}.partial` }).finally(() =>
-    stdout.resume(),
-  );
+  const options = { draft: `${path}.${mark}.partial`, ...(former && { mode: former.mode & 0o777 }) };
+  const saved = replaceFile(path, rows(), options).finally(() => stdout.resume());
   await Promise.allSettled([ran, saved]);
   const status = await ran;
   if (status === 0) await saved.catch(fail);
