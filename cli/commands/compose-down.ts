@@ -15,7 +15,7 @@ export default defineCommand({
     confirm: confirmFlag('NAME', 'project name, to confirm'),
   },
   details:
-    'Stops each service before those that it depends on. Apps and data stay, unless you add --volumes. For a week, `kith apps:restore PROJECT` undoes that.',
+    'Stops each service before those that it depends on, and pauses its jobs until `kith compose:up`. Apps and data stay, unless you add --volumes. For a week, `kith apps:restore PROJECT` undoes that.',
   examples: ['kith compose:down', 'kith compose:down -p shop --volumes --confirm shop'],
   async run(context) {
     const { api, screen, flags, args, world } = context;

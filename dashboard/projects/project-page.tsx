@@ -101,7 +101,7 @@ function Overview({ project, overview }: Props): VNode {
         )}
         {may.edit && services.some(({ quantity }) => quantity > 0) && (
           <DialogButton title={`Stop ${name}`} action={{ name: 'Stop', run: run('stop') }}>
-            <p>All services stop until you start them again. Their data stays.</p>
+            <p>All services and their scheduled jobs stop until you start them again. Their data stays.</p>
           </DialogButton>
         )}
       </Summary>
