@@ -197,5 +197,17 @@ test("a pulled image's VOLUME gets a volume, with the files of the image or the 
   expect(await names()).toEqual(['at-srv-data', 'at-srv-data-inner', 'at-srv-used']);
   const scaled = await ash.tryKith(['ps:scale', 'web=2', '-a', 'notes']);
   expect(scaled.stderr).toContain('All web dynos share the volume "at-srv-data"');
+
+  await notes('ps:scale', 'web=1');
+  await notes('config:set', 'KITH_DISPOSABLE=/srv/late,/srv/new,/srv/data/inner');
+  await notes('volumes:create', 'own');
+  await notes('volumes:mount', 'own', 'web:/srv/data/inner');
+  expect(await names()).toEqual(['at-srv-data', 'at-srv-used', 'own']);
+  const moved = await ash.tryKith(['volumes:mount', 'own', 'web:/srv/used', '-a', 'notes']);
+  expect(moved.stderr).toContain('They stay in "at-srv-used"');
+  await notes('ps:wait');
+  await notes('volumes:create', 'data', '--from', 'web.1');
+  expect(await names()).toEqual(['at-srv-used', 'data', 'own']);
+  await answers(ash, 'notes', /milk/, '/data/list');
   await ash.kith(['apps:destroy', 'notes', '--confirm', 'notes']);
 });

@@ -15,6 +15,7 @@ import type { VolumeId } from '../../../src/ids.ts';
 import { grantedPaths } from '../../../src/ledger/containers/privileges.ts';
 import { FORMAT_WITH_DYNO_DATA } from '../../../src/ledger/format.ts';
 import { currentSlug } from '../../../src/ledger/releases/current-release.ts';
+import { declaredVolumes, hasKithsName } from '../../../src/ledger/volumes/declared-volume.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { mustSuitType } from '../../../src/ledger/volumes/mount-rules.ts';
 import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
@@ -37,6 +38,7 @@ export async function keepData(
   request.mustHaveUpgraded(FORMAT_WITH_DYNO_DATA, "volumes from a dyno's files");
   const all = await unkept.look(app, LOOK_MS);
   const source = all.find((each) => unkeptName(each) === dyno);
+  if (source === undefined) await nameDeclared(request, name, dyno);
   const earlier = madeUnder(request, name).filter(({ mount }) => dyno.startsWith(`${mount?.type}.`));
   if (source === undefined && earlier.length === 0) {
     const message = `Kith sees no data outside a volume in a running dyno "${dyno}" of "${request.app().name}"`;
@@ -44,13 +46,32 @@ export async function keepData(
   }
   if (source !== undefined && discardsOthers !== true) mustBeAlone(source, all);
   const volumes = source === undefined ? earlier : await order(request, name, source);
-  for (const volume of volumes) await unkept.untilKept(writerOf(volume), volume.id).catch(explainSilence);
+  // Kith has filled the declared ones by an order of its own.
+  const filled = volumes.flatMap(({ mount }) =>
+    mount === null ? [] : declaredVolumes(request.app(), mount.type),
+  );
+  for (const volume of volumes.filter(({ id }) => filled.every((each) => each.id !== id)))
+    await unkept.untilKept(writerOf(volume), volume.id).catch(explainSilence);
   const latest = (): readonly Volume[] => volumes.map(({ id }) => mustFindVolume(request.app(), id));
   // Their host has mounted them, and its ops may still be on their way.
   await inView(request, READY_MS, () => latest().every(({ mount }) => mount !== null));
   return created(
     latest().map((each) => volumeResource(request.view(), request.peers(), request.app(), each)),
   );
+}
+
+/** The files of a pulled image's `VOLUME` are in a volume already, which only lacks the name. */
+async function nameDeclared(request: ApiRequest, name: string, dyno: string): Promise<void> {
+  const app = request.app();
+  const made = declaredVolumes(app, dyno.replace(/\.\d+$/, '')).toSorted((a, b) =>
+    (a.mount?.path ?? '') < (b.mount?.path ?? '') ? -1 : 1,
+  );
+  for (const [index, volume] of made.entries()) {
+    if (!hasKithsName(volume)) continue;
+    const own = index === 0 ? name : `${name}-${index + 1}`;
+    await request.command({ type: 'volume.rename', app: app.id, volume: volume.id, name: own, links: [] });
+    await inView(request, READY_MS, () => request.app().volumes.get(volume.id)?.name === own);
+  }
 }
 
 function explainSilence(error: unknown): never {

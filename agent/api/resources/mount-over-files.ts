@@ -3,8 +3,9 @@ import { dynoCopyId, restoreCommand } from '../../../src/api/data/ended-data.ts'
 import { mustFindVolume } from '../../../src/api/data/volume.ts';
 import { findFileSource } from '../../../src/api/files/file-sources.ts';
 import { messageOf } from '../../../src/errors.ts';
-import type { PeerId } from '../../../src/ids.ts';
+import type { PeerId, VolumeId } from '../../../src/ids.ts';
 import type { Writer } from '../../../src/interfaces/unkept-files.ts';
+import { declaredVolumes, hasKithsName } from '../../../src/ledger/volumes/declared-volume.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { mustSuitType } from '../../../src/ledger/volumes/mount-rules.ts';
 import { mountedBy, sharesFrom } from '../../../src/ledger/volumes/shares.ts';
@@ -24,16 +25,44 @@ type Mount = { readonly type: string; readonly path: string };
 const KEPT_MS = 15_000;
 const READY_MS = 5_000;
 
+/** @returns the volume that is then mounted, and what the user should know about the files that were at its path */
+export async function mountVolumeAt(
+  request: ApiRequest,
+  volume: Volume,
+  mount: Mount,
+): Promise<{ readonly id: VolumeId; readonly warnings: readonly string[] }> {
+  const app = request.app();
+  const made = declaredVolumes(app, mount.type).find(
+    (each) => each.id !== volume.id && each.mount?.path === mount.path && hasKithsName(each),
+  );
+  if (made === undefined) return { id: volume.id, warnings: await mountOverFiles(request, volume, mount) };
+  const [ref, { name }] = [{ app: app.id, volume: made.id }, volume];
+  const files = `the files at "${visibleText(mount.path)}"`;
+  const isInUse = volume.mount !== null || sharesFrom(request.view(), app.id, volume.id).length > 0;
+  // Instead of a copy into the empty volume, the one with the files takes its name.
+  if (!isInUse && (await isEmpty(request, volume))) {
+    await request.command({ type: 'volume.rename', ...ref, name, replaces: volume.id });
+    await inView(request, READY_MS, () => request.app().volumes.get(made.id)?.name === name);
+    const warnings = [`The volume has ${files}, and replaces "${made.name}", whose backups keep that name.`];
+    if (writerOf(made) !== writerOf(volume)) warnings.push(movedLine(request, volume, writerOf(made)));
+    return { id: made.id, warnings };
+  }
+  const volumes = new Map(app.volumes).set(made.id, { ...made, mount: null });
+  mustSuitType(request.view(), { ...app, volumes }, volume, { ...mount, isShare: false });
+  await request.command({ type: 'volume.mount', ...ref, mount: null });
+  const place = { process: mount.type, path: mount.path };
+  await request.command({ type: 'volume.mount', app: app.id, volume: volume.id, mount: place });
+  const why = isInUse ? 'it is in use' : 'it already has files';
+  const warning = `The volume does not get ${files}, because ${why}. They stay in "${made.name}", which is now unmounted.`;
+  return { id: volume.id, warnings: [warning] };
+}
+
 /**
  * An empty volume takes the files of the only dyno that has any there. Otherwise they go to the trash, because Kith
  * never merges or overwrites files unasked.
  * @returns what the user should know about those files
  */
-export async function mountOverFiles(
-  request: ApiRequest,
-  volume: Volume,
-  mount: Mount,
-): Promise<readonly string[]> {
+async function mountOverFiles(request: ApiRequest, volume: Volume, mount: Mount): Promise<readonly string[]> {
   const { type, path } = mount;
   const { unkept } = request.api;
   const [app, began] = [request.app(), performance.now()];
@@ -56,10 +85,7 @@ export async function mountOverFiles(
     if (isKept === undefined) lines.push(`The volume has ${files}.`);
     else if (isKept === 'late') lines.push(`The volume gets ${files}, before the next dyno starts.`);
     else lines.push(isKept);
-    if (writers[0].peer !== writerOf(volume))
-      lines.push(
-        `For that it has moved to ${peerRef(request.view(), writers[0].peer).name}. To move it back: kith volumes:move ${volume.name} --peer ${peerRef(request.view(), writerOf(volume)).name} -a ${app.name}`,
-      );
+    if (writers[0].peer !== writerOf(volume)) lines.push(movedLine(request, volume, writers[0].peer));
   }
   const ending = await endedDataOf(request, request.app(), performance.now() - began, type);
   const taken = obstacle === null ? writers.map(({ dyno }) => dynoCopyId(dyno)) : [];
@@ -76,6 +102,11 @@ export async function mountOverFiles(
         `They go to the trash. To get them back: ${restoreCommand(dynoCopyId(dyno), app.name, volume.name)}`,
     ),
   ];
+}
+
+function movedLine(request: ApiRequest, volume: Volume, to: PeerId): string {
+  const [now, before] = [to, writerOf(volume)].map((peer) => peerRef(request.view(), peer).name);
+  return `For that it has moved to ${now}. To move it back: kith volumes:move ${volume.name} --peer ${before} -a ${request.app().name}`;
 }
 
 /** @returns why the volume cannot take the files, or null once their host has the order */

@@ -100,10 +100,13 @@ async function mount(
   const ref = refOf(request);
   const { name, place } = mustFind(request);
   if (wanted != null) mustRunImageOn(request.app(), request.peers(), place.peer, `mount volume "${name}"`);
-  const { mountOverFiles } = await import('./mount-over-files.ts');
-  if (wanted === null) await request.command({ type: 'volume.mount', ...ref, mount: null });
-  const warnings = wanted === null ? [] : await mountOverFiles(request, mustFind(request), wanted);
-  return ok(placed(request, ref.volume, warnings));
+  if (wanted === null) {
+    await request.command({ type: 'volume.mount', ...ref, mount: null });
+    return ok(placed(request, ref.volume, []));
+  }
+  const { mountVolumeAt } = await import('./mount-over-files.ts');
+  const { id, warnings } = await mountVolumeAt(request, mustFind(request), wanted);
+  return ok(placed(request, id, warnings));
 }
 
 async function destroy(request: ApiRequest): Promise<Reply<VolumeResource>> {

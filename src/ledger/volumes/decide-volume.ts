@@ -16,6 +16,7 @@ import { writerOf } from './holders.ts';
 import type { Home } from './home-types.ts';
 
 const NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,29}$/;
+const NAME_HINT = 'Use up to 30 lowercase letters, digits and dashes';
 export const VOLUMES_MAX = 50;
 
 export function createVolume(
@@ -28,9 +29,7 @@ export function createVolume(
   };
   // A retried request.
   if (state.volumes.has(volume)) return [];
-  if (!NAME_PATTERN.test(name)) {
-    refuse('invalid_params', 'the name is not valid', 'Use up to 30 lowercase letters, digits and dashes');
-  }
+  if (!NAME_PATTERN.test(name)) refuse('invalid_params', 'the name is not valid', NAME_HINT);
   const namesake = [...app.volumes.values()].find((other) => other.name === name);
   const isLost = namesake !== undefined && lostWith(fold.view, namesake) !== null;
   if (namesake !== undefined && !isLost) {
@@ -71,6 +70,39 @@ export function createVolume(
     ended,
     ...shares,
     { parents: [], body: { kind: 'volume.mount', app: id, volume, mount: value } },
+  ];
+}
+
+/** Writes the create op again, with the new name. */
+export function renameVolume(
+  fold: Fold,
+  { app: id, volume: volumeId, name, replaces, links }: CommandOf<'volume.rename'>,
+): readonly OpDraft[] {
+  const { app, state, volume } = mustVolume(fold, id, volumeId);
+  // A retried request.
+  if (volume.name === name) return [];
+  const refuse = (code: 'invalid_params' | 'conflict', found: string, hint: string): never => {
+    throw new PlatformError(code, `Cannot give "${volume.name}" the name "${name}": ${found}`, { hint });
+  };
+  const keep = `The files at ${volume.mount?.path} are safe in "${volume.name}". See \`kith volumes -a APP\``;
+  if (!NAME_PATTERN.test(name)) refuse('invalid_params', 'the name is not valid', NAME_HINT);
+  if (app.volumes.values().some((other) => other.name === name && other.id !== replaces))
+    refuse('conflict', `"${app.name}" already has a volume with this name`, keep);
+  // A schedule finds its volume by name. The policy makes its own anew.
+  const isScheduled = fold.view.backups.schedules
+    .values()
+    .filter(({ isEnded, isInherited }) => !isEnded && isInherited !== true)
+    .some(({ subject }) => subject.type === 'volume' && subject.app === id && subject.name === volume.name);
+  if (isScheduled) refuse('conflict', 'a backup schedule has its present name', keep);
+  const place = state.created.at(-1)?.value.place ?? volume.place;
+  return [
+    ...(replaces === undefined
+      ? []
+      : destroyVolume(fold, { type: 'volume.destroy', app: id, volume: replaces })),
+    {
+      parents: headsOf(state.created),
+      body: { kind: 'volume.create', app: id, volume: volumeId, name, place, ...(links && { links }) },
+    },
   ];
 }
 

@@ -14,3 +14,8 @@ export function declaredVolumes(app: App, type: string): readonly Volume[] {
     ({ id, mount }) => mount?.type === type && id === declaredVolumeId(app.id, type, mount.path),
   );
 }
+
+/** Whether a declared volume still has the name that Kith gave it. */
+export function hasKithsName({ name }: Volume): boolean {
+  return name.startsWith('at-');
+}

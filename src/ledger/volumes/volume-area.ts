@@ -11,6 +11,7 @@ import {
   recordHome,
   recordProgress,
   recoverVolume,
+  renameVolume,
   returnVolume,
 } from './decide-volume.ts';
 import { shareVolume } from './decide-share.ts';
@@ -47,6 +48,7 @@ export const volumeArea: Area<VolumeBody, VolumeCommand> = {
   },
   commands: {
     'volume.create': { home: atApp, decide: createVolume },
+    'volume.rename': { home: atApp, decide: renameVolume },
     'volume.mount': { home: atApp, decide: mountVolume },
     'volume.share': { home: atApp, decide: shareVolume },
     'volume.replicate': { home: atApp, decide: replicateVolume },

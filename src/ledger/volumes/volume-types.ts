@@ -131,6 +131,15 @@ export type VolumeCommand =
       readonly place: VolumePlace;
       readonly links?: readonly string[];
     }
+  /** Gives a declared volume the name that its owner has chosen. `replaces` has that name, and is destroyed. */
+  | {
+      readonly type: 'volume.rename';
+      readonly app: AppId;
+      readonly volume: VolumeId;
+      readonly name: string;
+      readonly replaces?: VolumeId;
+      readonly links?: readonly string[];
+    }
   | {
       readonly type: 'volume.mount';
       readonly app: AppId;

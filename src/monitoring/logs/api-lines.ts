@@ -93,6 +93,8 @@ export function apiLogLines(
     }
     case 'volume.create':
       return [`Create volume ${command.name} by user ${user}`];
+    case 'volume.rename':
+      return [`Rename the image's volume to ${command.name} by user ${user}`];
     case 'volume.mount': {
       const name = view.apps.get(command.app)?.volumes.get(command.volume)?.name ?? '';
       const { mount } = command;

@@ -63,3 +63,25 @@ test('refuses a second database server on a volume that Kith has made', () => {
   mount(a, declaredVolumeId(app, WEB, '/data/db'), '/data/db');
   expect(() => scale(a, 2)).toThrow('would all write to the database');
 });
+
+test('a volume that Kith has made takes the name of the one that it replaces, and keeps its files', () => {
+  const [a, b] = stage();
+  const volume = declaredVolumeId(app, WEB, '/data');
+  mount(a, volume, '/data');
+  const { place, mount: mounted } = a.app().volumes.get(volume) ?? {};
+  a.run({
+    type: 'volume.create',
+    app,
+    volume: OWN,
+    name: 'own',
+    place: { peer: b.id, copy: '00000000000000c2' },
+  });
+  const rename = { type: 'volume.rename', app, volume, name: 'own' } as const;
+  expect(() => a.run(rename)).toThrow('already has a volume with this name');
+  a.run({ ...rename, replaces: OWN });
+  a.run({ ...rename, replaces: OWN });
+  sync(a, b);
+  expect([...b.app().volumes.values()]).toMatchObject([
+    { id: volume, name: 'own', place, mount: mounted, ready: true },
+  ]);
+});
