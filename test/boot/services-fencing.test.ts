@@ -39,7 +39,7 @@ async function openServices() {
   const [mesh, other] = twoMeshes();
   const world = { write: async () => {} };
   const loop = {
-    state: { self: A, fold: ledger, pledges, dynos: lives },
+    state: { self: A, fold: ledger, pledges, dynos: lives, own: {} },
     changes: new Changes(),
     perform: () => {},
     get drained() {

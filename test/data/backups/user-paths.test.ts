@@ -15,9 +15,13 @@ function filesWith(...patterns: RegExp[]): string[] {
 
 test("code that knows a user's folder reaches it only through the helper", () => {
   expect(filesWith(HAS_USER_PATH, TOUCHES_FILES)).toEqual([
+    // It looks directly only at blobs, which are in the data directory.
+    'data/backups/find-missing.ts',
     'data/backups/folder-helper/file-calls.ts',
     // It reads only /sys and the data directory itself.
     'data/backups/folder-medium.ts',
+    // It sets watches only on local file systems, after the helper has reached the folder.
+    'data/backups/presence-watch.ts',
     // It takes a folder's path only as a word to hide.
     'peer/self-test/describe-run.ts',
   ]);
