@@ -27,7 +27,7 @@ import {
 import { peerFacts } from '../../dynos/placement/builders.ts';
 import { orderOf, TestSite, withCode } from './test-site.ts';
 import { mustFindRelease } from '../../../src/api/deploys/release.ts';
-import { volumesOf } from '../../../src/dynos/placement/slot-volumes.ts';
+import { oneOffVolumes } from '../../../src/dynos/placement/slot-volumes.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
@@ -528,7 +528,8 @@ test("a site's dynos and release commands get the link to a kept database", asyn
   const site = withFormat(new TestSite(), FORMAT_WITH_DYNO_DATA);
   await site.send(orderOf(officeWithKeptDatabase())).until('live');
   for (const type of [WEB, 'release']) {
-    const links = volumesOf(site.ledger.view, site.app, type).map((each) => [each.name, each.links]);
+    const volumes = oneOffVolumes(site.ledger.view, site.peers, { app: site.app, type, slug: null });
+    const links = volumes.map((each) => [each.name, each.links]);
     expect(Object.fromEntries(links)).toEqual({ data: ['/app/a.db'], old: [] });
   }
 });
