@@ -27,7 +27,7 @@ const PROFILE_BYTES_MAX = 64 * 1024;
 
 /**
  * Refuses code whose processes start in another folder than the current code's, if that strands a mount.
- * The makers of a pulled image keep its paths. Code that cannot be read is no obstacle, because a deploy is its cure.
+ * It skips pulled images. It also skips code that Kith cannot read, because a new deploy must be able to replace that.
  * @param config the vars with which the new code will run
  */
 export async function mustKeepMounts(

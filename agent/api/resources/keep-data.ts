@@ -46,7 +46,7 @@ export async function keepData(
   }
   if (source !== undefined && discardsOthers !== true) mustBeAlone(source, all);
   const volumes = source === undefined ? earlier : await order(request, name, source);
-  // Kith has filled the declared ones by an order of its own.
+  // The volumes for an image's `VOLUME` paths already have their files.
   const filled = volumes.flatMap(({ mount }) =>
     mount === null ? [] : declaredVolumes(request.app(), mount.type),
   );

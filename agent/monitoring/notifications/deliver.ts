@@ -16,7 +16,7 @@ const IGNORED_BEAT = /^OK \((not found|rate limited)\)/;
 const ANSWER_BYTES_MAX = 1_024;
 /** A receiver that is slow with its body has accepted the message by its status. */
 const ANSWER_MS = 2_000;
-/** How Slack's API, Telegram, Uptime Kuma and others say in JSON that a request failed, whatever the status. */
+/** Some services, such as Slack's API, report a failure in the JSON body even if the status is 200. */
 const FAILED_ANSWER = z.union([
   z.object({ ok: z.literal(false) }),
   z.object({ success: z.literal(false) }),

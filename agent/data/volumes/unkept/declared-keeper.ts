@@ -87,7 +87,7 @@ export class DeclaredKeeper {
 
   /**
    * Whether this host has an order for the type afterwards.
-   * @param starting the dyno that gets empty volumes if there is no earlier one
+   * @param starting the new dyno. It gets empty volumes unless an earlier dyno has files here
    */
   order(kind: Kind, starting: DynoId | null): Promise<boolean> {
     const { localPeer, orders, logs, isUp } = this.#parts;
