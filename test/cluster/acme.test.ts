@@ -1,10 +1,14 @@
 // @module-tag pebble
 import { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { issueDomainLeaf } from '../../agent/api/ca.ts';
+import { DAY_MS } from '../../src/durations.ts';
 import type { DomainResource } from '../../src/api/routing/domain.ts';
 import type { SniEndpointResource } from '../../src/api/certificates/sni-endpoint.ts';
 import { Pebble } from '../network/certificates/pebble.ts';
+import { testAuthority } from '../helpers/certificates.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { filesWith } from '../helpers/files-with.ts';
 import { useCluster, WAIT_MS } from './cluster.ts';
@@ -134,6 +138,35 @@ test('a wildcard domain fails immediately with a reason', LONG, async () => {
   const failed = await statusIs(ash, '*.example.com', 'failed');
   expect(failed.acm_status_reason).toContain('wildcard');
   await ash.kith(['domains:remove', '*.example.com', '-a', APP]);
+});
+
+test('an uploaded wildcard certificate serves until it is due, and then an automatic one', LONG, async () => {
+  const host = 'www.example.org';
+  const [crt, key] = [join(cluster.dir, 'wild.crt'), join(cluster.dir, 'wild.key')];
+  /** Writes a certificate that lasts 90 days. @returns its serial number */
+  const write = async (ageDays: number): Promise<string> => {
+    const from = Date.now() - ageDays * DAY_MS;
+    const { certPem, keyPem } = await issueDomainLeaf(await testAuthority(), ['*.example.org'], from);
+    writeFileSync(crt, certPem);
+    writeFileSync(key, keyPem);
+    return new X509Certificate(certPem).serialNumber;
+  };
+  const shown = (): Promise<string> => ash.kith(['certs:auto', '-a', APP]);
+  const uploaded = await write(59);
+  const { name } = await ash.json<SniEndpointResource>(['certs:add', crt, key, '-a', APP]);
+  await ash.kith(['domains:add', host, '-a', APP]);
+  await allShow(host, uploaded);
+  const said = await shown();
+  expect(said).toMatch(/www\.example\.org +Your upload is in use/);
+  expect(said).toMatch(new RegExp(`"${name}" is in use.*Kith orders an automatic one at`));
+  expect(issuersOf(host)).toEqual([]);
+
+  await write(61);
+  await ash.kith(['certs:update', crt, key, '--name', name, '-a', APP, '--confirm', APP]);
+  await allShow(host, await eventually(() => serialOf(ash, host), { withinMs: WAIT_MS, everyMs: 100 }));
+  expect(await shown()).toMatch(/www\.example\.org +Certificate issued/);
+  await ash.kith(['certs:remove', '--name', name, '-a', APP, '--confirm', APP]);
+  await ash.kith(['domains:remove', host, '-a', APP]);
 });
 
 test('another peer orders again when the ordering peer dies mid-order', LONG, async () => {
