@@ -168,7 +168,7 @@ async function leave(
   agent: AgentContext & HostServices & DynoServices & Pick<Monitoring, 'recorder'>,
 ): Promise<void> {
   const { localPeer, loop, oneOffs, router, runtime, log } = agent;
-  oneOffs.giveWay();
+  oneOffs.volumeUsers.giveWay();
   await handOver(localPeer, loop, log);
   await agent.localNames.leave();
   await oneOffs.shutdown();

@@ -150,7 +150,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     ...agent,
     localPeer,
     start: (app, release, request, size) => oneOffs.start(app, release, request, size),
-    untilFree: (dyno) => oneOffs.untilFree(dyno),
+    untilFree: (dyno) => oneOffs.volumeUsers.untilFree(dyno),
     stop: (dyno) => oneOffs.stop(dyno),
     peersForReplication: others,
     log: log.child({ component: 'releases' }),
@@ -194,11 +194,11 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     folders,
     onlineBackup: (ref, signal) => onlineBackup({ ...agent, localPeer }, ref, signal),
     // A copy right after `kith run` or `kith ps:stop` waits for the dyno's removal instead of failing.
-    oneOffWith: (volume, mayWait) => oneOffs.withVolume(volume, false, !mayWait),
-    outwaitJobs: (volumes, say) => oneOffs.outwait(volumes, agent.stopping, say),
+    oneOffWith: (volume, mayWait) => oneOffs.volumeUsers.find(volume, mayWait ? 'command' : 'staying'),
+    outwaitJobs: (volumes, say) => oneOffs.volumeUsers.outwait(volumes, agent.stopping, say),
     isUsed: (volume) =>
       dynos.isMounted(volume) ||
-      oneOffs.withVolume(volume) !== null ||
+      oneOffs.volumeUsers.find(volume, 'mounted') !== null ||
       isClaimed(volume) ||
       orders.filling(volume) !== undefined,
     log: log.child({ component: 'volumes' }),

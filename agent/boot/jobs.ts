@@ -75,7 +75,7 @@ function runnersAmong(
   const { view } = state.fold;
   try {
     const { app, release } = mustBeDeployed(view, job);
-    const volumes = oneOffs.volumesOf({ app, type: job.type, slug: release.slug }, true);
+    const volumes = oneOffs.volumeUsers.volumesOf({ app, type: job.type, slug: release.slug }, true);
     mustBeFree(volumes, job.id);
     return peersWithRoom(among, {
       slug: release.slug && slugForCommand(release.slug, job.command, job.type),

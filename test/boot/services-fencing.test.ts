@@ -122,8 +122,8 @@ test.for<[string, (host: Awaited<ReturnType<typeof openServices>>) => unknown]>(
     'is a one-off that is ending',
     ({ oneOffs }) =>
       vi
-        .spyOn(oneOffs, 'withVolume')
-        .mockImplementation((_, isEndingCounted = true) => (isEndingCounted ? ({} as never) : null)),
+        .spyOn(oneOffs.volumeUsers, 'find')
+        .mockImplementation((_, kind) => (kind === 'mounted' ? ({} as never) : null)),
   ],
 ])('a volume is not packed while a dyno with it %s', async ([, use]) => {
   const host = await openServices();

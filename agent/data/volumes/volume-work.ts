@@ -28,7 +28,7 @@ export type VolumeWorkParts = {
     volume: VolumeId,
     mayWait: boolean,
   ) => { readonly app: AppId; readonly name: string } | null;
-  /** See `OneOffs.outwait`. */
+  /** See `VolumeUsers.outwait`. */
   readonly outwaitJobs: (volumes: readonly VolumeId[], say: (doing: string) => void) => Promise<Disposable>;
   readonly closing: AbortSignal;
 };

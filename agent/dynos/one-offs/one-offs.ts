@@ -6,7 +6,7 @@ import { exitStatus } from '../../../src/dynos/life/exit-status.ts';
 import type { LeaseEvent } from '../../../src/dynos/life/types.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { OneOffFact, TookOneOff } from '../../../src/facts.ts';
-import type { AppId, BlobId, DynoId, PeerId, ProcessType, VolumeId } from '../../../src/ids.ts';
+import type { AppId, BlobId, DynoId, PeerId, ProcessType } from '../../../src/ids.ts';
 import { sizeOf } from '../../../src/dyno-sizes.ts';
 import type { When } from '../../../src/interfaces/when.ts';
 import { withInternalHost } from '../../../src/lib/names/internal-host.ts';
@@ -28,13 +28,14 @@ import { UNTIL_STUCK, type KeptChore } from '../../lib/chores/chore-types.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { AttachStream } from './attach-stream.ts';
-import { ABSENT, endDyno, GIVE_WAY, HANG_UP, STOP, type EndPlan } from './end-dyno.ts';
+import { ABSENT, endDyno, HANG_UP, STOP, type EndPlan } from './end-dyno.ts';
 import { commandOf } from './one-off-command.ts';
 import { oneOffLabels, readOneOffLabels } from './one-off-labels.ts';
 import type { OneOffLeases } from './one-off-leases.ts';
 import { mustBeFree, mustBeHere } from './one-off-volumes.ts';
 import { clientVars, type ServerCode } from './server-code.ts';
 import { repeated, TookOneOffs } from './took-one-offs.ts';
+import { VolumeUsers } from './volume-users.ts';
 import { slugOn } from '../../../src/ledger/releases/variants.ts';
 import { startLine } from '../../../src/lib/text/shown-command.ts';
 import { stackImageOf } from '../../../src/ledger/cluster/stack-image.ts';
@@ -45,10 +46,8 @@ import type { Exit } from '../../../src/api/dynos/attach-frames.ts';
 
 /** A one-off dyno runs for at most a day. */
 const LIFE_MS = 24 * 3_600_000;
-/** How long a copy waits for the jobs that were running, and again for those that began meanwhile. */
-const JOBS_WAIT_MS = 3_600_000;
-const FREE_WAIT_MS = 5 * 60_000;
 const DESTROYED = 'its app was destroyed';
+const SHUT_DOWN = 'its host shut down';
 const EXPIRED = 'time limit reached';
 const NAME_NUMBERS = 10_000;
 /** The default process type of one-off dynos. */
@@ -117,11 +116,10 @@ export type OneOffsParts = {
 
 /** The one-off dynos of this peer: started on request, never placed, moved or restarted. */
 export class OneOffs implements Disposable {
+  readonly volumeUsers: VolumeUsers;
   readonly #parts: OneOffsParts;
   readonly #closing = new AbortController();
   readonly #running = new Map<DynoId, Running>();
-  /** The volumes of each one-off dyno. An entry stays until the runtime has removed the dyno. */
-  readonly #mounted = new Map<DynoId, { readonly fact: OneOffFact; readonly volumes: ReadonlySet<string> }>();
   readonly #removing = new Map<DynoId, OneOffFact>();
   readonly #removals: KeptChore;
   readonly #orphanStops: KeptChore;
@@ -130,13 +128,19 @@ export class OneOffs implements Disposable {
   readonly #starting = new Map<DynoId, DynoRuntimeEvent | null>();
   /** Why Kith is stopping a dyno. Its command has then failed, even if it exits with status 0. */
   readonly #stopReasons = new Map<DynoId, string>();
-  /** The volumes of each copy that keeps new jobs waiting. */
-  readonly #barred = new Set<{ readonly volumes: readonly VolumeId[] }>();
-  #isLeaving = false;
   #watcher: OneOffWatcher | null = null;
 
   constructor(parts: OneOffsParts) {
     this.#parts = parts;
+    this.volumeUsers = new VolumeUsers({
+      volumesOf: parts.volumesOf,
+      onUnmounted: parts.onUnmounted,
+      when: parts.when,
+      closing: this.#closing.signal,
+      isRunning: (dyno) => this.#running.has(dyno),
+      isEnding: (dyno) => this.#removing.has(dyno) || this.#stopReasons.has(dyno),
+      dismiss: (dyno, plan) => this.stop(dyno, SHUT_DOWN, plan),
+    });
     this.#removals = parts.chores.keepEach({
       name: 'remove one-off dynos',
       due: () => this.#removing.values(),
@@ -226,12 +230,11 @@ export class OneOffs implements Disposable {
       ...(request.isJob && { isJob: true }),
     };
     const borrower = { app, type, slug: release.slug, isTool: request.isTool };
-    const volumes = server === null ? this.volumesOf(borrower, request.isJob === true) : [];
+    const volumes = server === null ? this.volumeUsers.volumesOf(borrower, request.isJob === true) : [];
     mustBeHere(volumes, this.#parts.self, request.command);
     mustBeFree(volumes, request.command);
     // No `await` since the checks above, so any copy of these volumes that starts later waits for this dyno to exit.
-    const mounted = new Set<string>(volumes.map(({ volume }) => volume));
-    this.#mounted.set(dyno, { fact, volumes: mounted });
+    this.volumeUsers.add(fact, volumes);
     const endsAt = fact.since + (request.ttlMs ?? LIFE_MS);
     const isAttached = request.attach !== null;
     const restoredAt = app.fate?.at ?? 0;
@@ -302,7 +305,7 @@ export class OneOffs implements Disposable {
       log.warn({ app: app.id, dyno: name, err: error }, 'failed to start one-off dyno');
       this.#starting.delete(dyno);
       this.#parts.tasks.run('forget the files of a one-off', async () => await this.#parts.files?.take(dyno));
-      if (this.#mounted.delete(dyno)) this.#parts.onUnmounted();
+      this.volumeUsers.remove(dyno);
       this.#forget(dyno, false);
       throw error;
     }
@@ -313,7 +316,7 @@ export class OneOffs implements Disposable {
     const memory = readOneOffLabels(found);
     if (memory === null) return;
     const { fact, endsAt, isAttached, mounts } = memory;
-    this.#mounted.set(found.dyno, { fact, volumes: new Set(mounts.map(({ volume }) => volume)) });
+    this.volumeUsers.add(fact, mounts);
     if (found.exited === null) this.#parts.leases.adopt(found.dyno, mounts);
     // A dyno that ended while the agent was away did not reach its time limit.
     const deadline = found.exited === null ? (endsAt ?? fact.since + LIFE_MS) : Infinity;
@@ -371,7 +374,7 @@ export class OneOffs implements Disposable {
     await this.#parts.runtime.remove(fact.dyno);
     this.#removing.delete(fact.dyno);
     this.#parts.positions.forget(fact.dyno);
-    if (this.#mounted.delete(fact.dyno)) this.#parts.onUnmounted();
+    this.volumeUsers.remove(fact.dyno);
   }
 
   onLease(dyno: DynoId, event: LeaseEvent): void {
@@ -381,81 +384,9 @@ export class OneOffs implements Disposable {
     this.stop(dyno, 'the lease of its volume ended');
   }
 
-  volumesOf(dyno: Borrower, isJob: boolean): readonly SlotVolume[] {
-    const barred = isJob ? [...this.#barred].flatMap(({ volumes }) => volumes) : [];
-    return this.#parts
-      .volumesOf(dyno)
-      .map((each) =>
-        each.stopped === null && barred.includes(each.volume)
-          ? { ...each, stopped: 'is being copied' }
-          : each,
-      );
-  }
-
-  /** Waits a few minutes for the end of a copy of the dyno's volumes. */
-  async untilFree(dyno: Borrower): Promise<void> {
-    const isFree = (): boolean => this.#parts.volumesOf(dyno).every(({ stopped }) => stopped === null);
-    await this.#parts.when(isFree, { withinMs: FREE_WAIT_MS, signal: this.#closing.signal });
-  }
-
-  /**
-   * Waits for the jobs and release commands that use these volumes, and keeps new jobs waiting until the result is
-   * disposed. Frequent jobs could otherwise prevent a copy for ever. They go on during the first wait, which a long job
-   * would otherwise make them miss.
-   * @param stopping ends the wait. Only after `giveWay` does it end the jobs, which outlast an agent's restart
-   */
-  async outwait(
-    volumes: readonly VolumeId[],
-    stopping: AbortSignal,
-    say: (doing: string) => void,
-  ): Promise<Disposable> {
-    const users = (): readonly OneOffFact[] =>
-      [...this.#mounted.values()]
-        .filter((each) => this.#running.has(each.fact.dyno) && volumes.some((id) => each.volumes.has(id)))
-        .map(({ fact }) => fact);
-    const wait = async (): Promise<boolean> => {
-      const awaited = users();
-      // The copy is refused anyway beside a user's command.
-      if (awaited.length === 0 || !awaited.every(endsByItself)) return false;
-      say(`waiting for ${awaited.map(({ name }) => name).join(' and ')} to end`);
-      const haveEnded = (): boolean =>
-        stopping.aborted || awaited.every(({ dyno }) => !this.#running.has(dyno));
-      return await this.#parts.when(haveEnded, { withinMs: JOBS_WAIT_MS, signal: this.#closing.signal });
-    };
-    const haveEnded = await wait();
-    const bar = { volumes };
-    this.#barred.add(bar);
-    if (haveEnded) await wait();
-    if (this.#isLeaving)
-      for (const { dyno, isJob } of users()) if (isJob) this.stop(dyno, 'its host shut down');
-    return { [Symbol.dispose]: () => void this.#barred.delete(bar) };
-  }
-
-  /** Ends users' commands on volumes, which a host that shuts down must hand over first. They would end with it anyway. */
-  giveWay(): void {
-    this.#isLeaving = true;
-    for (const [dyno, { fact, volumes }] of this.#mounted) {
-      if (volumes.size === 0 || endsByItself(fact) || !this.#running.has(dyno)) continue;
-      this.#stopReasons.set(dyno, 'its host shut down');
-      this.#end(dyno, GIVE_WAY);
-    }
-  }
-
-  /** A local one-off dyno that may still be using the volume, or null. */
-  withVolume(volume: VolumeId, isEndingCounted = true, areJobsCounted = true): OneOffFact | null {
-    const isEnding = (dyno: DynoId): boolean => this.#removing.has(dyno) || this.#stopReasons.has(dyno);
-    const found = [...this.#mounted].find(
-      ([dyno, { fact, volumes }]) =>
-        volumes.has(volume) &&
-        (isEndingCounted || !isEnding(dyno)) &&
-        (areJobsCounted || !endsByItself(fact)),
-    );
-    return found?.[1].fact ?? null;
-  }
-
   /** Includes dynos that the runtime has yet to remove. */
   hasAnyOf(app: AppId): boolean {
-    return this.#mounted.values().some(({ fact }) => fact.app === app);
+    return this.volumeUsers.hasAnyOf(app);
   }
 
   find(app: string, name: string): DynoId | null {
@@ -471,15 +402,15 @@ export class OneOffs implements Disposable {
   }
 
   /** Sends SIGTERM, then SIGKILL if necessary. */
-  stop(dyno: DynoId, reason: string = 'a user stopped it'): void {
+  stop(dyno: DynoId, reason: string = 'a user stopped it', plan: EndPlan = STOP): void {
     if (this.#running.has(dyno)) this.#stopReasons.set(dyno, reason);
-    this.#end(dyno, STOP);
+    this.#end(dyno, plan);
   }
 
   /** Sends SIGKILL to all one-off dynos, for a full shutdown of the agent. */
   async shutdown(): Promise<void> {
     for (const dyno of this.#running.keys()) {
-      this.#stopReasons.set(dyno, 'its host shut down');
+      this.#stopReasons.set(dyno, SHUT_DOWN);
       await this.#parts.runtime.signal(dyno, 'SIGKILL');
     }
   }
@@ -587,9 +518,4 @@ export class OneOffs implements Disposable {
   #say(fact: OneOffFact, text: string): void {
     this.#parts.logs.append({ app: fact.app, source: 'heroku', process: fact.name, text });
   }
-}
-
-/** A job or a release command. */
-function endsByItself({ isJob, name }: OneOffFact): boolean {
-  return isJob === true || name.startsWith(`${RELEASE_TYPE}.`);
 }

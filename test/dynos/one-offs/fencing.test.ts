@@ -77,7 +77,7 @@ test('a copy waits for jobs, and keeps new ones waiting only after the first hav
   };
   await start('first');
   const onFree = vi.fn<(bar: Disposable) => void>();
-  void oneOffs.outwait([volume], new AbortController().signal, () => {}).then(onFree);
+  void oneOffs.volumeUsers.outwait([volume], new AbortController().signal, () => {}).then(onFree);
   await start('second');
   await end('first');
   await expect(start('third')).rejects.toThrow('its volume "data" is being copied');
@@ -85,16 +85,16 @@ test('a copy waits for jobs, and keeps new ones waiting only after the first hav
   await end('second');
   onFree.mock.calls[0]![0][Symbol.dispose]();
   await start('fourth');
-  (await oneOffs.outwait([volume], AbortSignal.abort(), () => {}))[Symbol.dispose]();
+  (await oneOffs.volumeUsers.outwait([volume], AbortSignal.abort(), () => {}))[Symbol.dispose]();
   // The job outlasts a restart of the agent, but neither it nor a shell holds up a shutdown.
-  expect(oneOffs.withVolume(volume, false)).toMatchObject({ dyno: 'fourth' });
+  expect(oneOffs.volumeUsers.find(volume, 'staying')).toMatchObject({ dyno: 'fourth' });
   await oneOffs.start(
     app(),
     release,
     { app: APP_ID, dyno, command: 'bash', env: {}, size: null, attach: null },
     'Basic',
   );
-  oneOffs.giveWay();
-  using _ = await oneOffs.outwait([volume], AbortSignal.abort(), () => {});
-  expect(oneOffs.withVolume(volume, false)).toBeNull();
+  oneOffs.volumeUsers.giveWay();
+  using _ = await oneOffs.volumeUsers.outwait([volume], AbortSignal.abort(), () => {});
+  expect(oneOffs.volumeUsers.find(volume, 'staying')).toBeNull();
 });

@@ -197,10 +197,10 @@ test('a one-off that was told to stop makes a copy of its volume wait, not fail'
   const { oneOffs, runtime } = stage;
   stage.volumes = [volumeAt('12D3KooWa')];
   const { dyno } = await oneOffs.start(app(), release, { ...DETACHED, type: 'worker' }, 'Basic');
-  expect(oneOffs.withVolume('v1' as VolumeId, false)).toMatchObject({ dyno });
+  expect(oneOffs.volumeUsers.find('v1' as VolumeId, 'staying')).toMatchObject({ dyno });
   oneOffs.stop(dyno);
-  expect(oneOffs.withVolume('v1' as VolumeId, false)).toBeNull();
-  expect(oneOffs.withVolume('v1' as VolumeId)).toMatchObject({ dyno });
+  expect(oneOffs.volumeUsers.find('v1' as VolumeId, 'staying')).toBeNull();
+  expect(oneOffs.volumeUsers.find('v1' as VolumeId, 'mounted')).toMatchObject({ dyno });
   runtime.exit(dyno, 0);
 });
 
@@ -210,14 +210,14 @@ test('a one-off mounts the volumes of its process type and counts as using them 
   stage.volumes = [volumeAt('12D3KooWa')];
   const { dyno } = await oneOffs.start(app(), release, { ...DETACHED, type: 'worker' }, 'Basic');
   expect(runtime.specs[0]?.volumes).toEqual([{ source: '/volumes/v1.c1', path: '/app/data' }]);
-  expect(oneOffs.withVolume('v1' as VolumeId)?.name).toMatch(/^worker\.\d+$/);
+  expect(oneOffs.volumeUsers.find('v1' as VolumeId, 'mounted')?.name).toMatch(/^worker\.\d+$/);
   const { labels = {} } = runtime.specs[0] ?? {};
   runtime.exit(dyno, 0);
-  await vi.waitUntil(() => oneOffs.withVolume('v1' as VolumeId) === null, WAIT);
+  await vi.waitUntil(() => oneOffs.volumeUsers.find('v1' as VolumeId, 'mounted') === null, WAIT);
   expect(runtime.removed).toEqual([dyno]);
   const next = openStage();
   next.oneOffs.adopt({ dyno, labels, address: null, listening: false, exited: null });
-  expect(next.oneOffs.withVolume('v1' as VolumeId)?.name).toMatch(/^worker/);
+  expect(next.oneOffs.volumeUsers.find('v1' as VolumeId, 'mounted')?.name).toMatch(/^worker/);
 });
 
 test('a one-off does not start if its volume is being copied or is on another peer', async () => {
@@ -231,7 +231,7 @@ test('a one-off does not start if its volume is being copied or is on another pe
     'Cannot run "bash" here: its volume "data" is on another host',
   );
   expect(stage.runtime.specs).toEqual([]);
-  expect(stage.oneOffs.withVolume('v1' as VolumeId)).toBeNull();
+  expect(stage.oneOffs.volumeUsers.find('v1' as VolumeId, 'mounted')).toBeNull();
 });
 
 function volumeAt(peer: string): SlotVolume {
