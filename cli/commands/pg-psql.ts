@@ -11,7 +11,6 @@ import { mustHaveFormat } from '../lib/data/databases/dump-format.ts';
 import {
   fileCopiedBy,
   fileReadBy,
-  fileWrittenBy,
   findFilesOf,
   findSqlFiles,
   packSqlFiles,
@@ -21,6 +20,7 @@ import {
   cannotRead,
   cannotWrite,
   copyToFile,
+  lostOutput,
   NO_WRITES,
   SURVIVE_WRITES,
   untilFileNamed,
@@ -105,8 +105,8 @@ function stepsOf(given: readonly Pair[]): readonly Step[] {
 
 /** Fails before anything runs, if the line shows that it needs a file that `psql` cannot reach. */
 function mustNotLoseFile(command: string): void {
-  const [read, written] = [fileReadBy(command), fileWrittenBy(command)];
-  if (written !== null) throw cannotWrite(written);
+  const [read, lost] = [fileReadBy(command), lostOutput(command)];
+  if (lost !== null) throw lost;
   if (read !== null && (isAbsolute(read) || read.startsWith('~'))) throw cannotRead(read);
 }
 

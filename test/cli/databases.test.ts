@@ -194,6 +194,24 @@ test('a piped script ends before the line that names a file, wherever its chunks
   }
 });
 
+test.each([
+  ['SELECT 1 \\g |cat > z', true],
+  ['SELECT 1 \\g (format=csv) | tee z', true],
+  ["\\copy cats TO PROGRAM 'gzip > z'", true],
+  ["SELECT 'it''s', E'\\'', \"'\", $a$ $$ $a$, a$b$ /* /* ' */ */; -- '\n\\o z", true],
+  ["COPY cats FROM stdin;\n'\n\\.\r\n\\o z", true],
+  ["SELECT 'from stdin'; \\echo it's\n\\o z", true],
+  ["\\copy cats from program 'echo Tom'", false],
+  ["SELECT '\n\\include /x\n', e'\\'\n\\o z\n', $f$\n\\w z\n$f$ /*\n\\o z\n*/ -- \\o z", false],
+  ['COPY cats\nFROM stdin (FORMAT csv);\n\\include /x\n\\.', false],
+  ['\\copy cats from stdin csv\n\\include /x\n\\.', false],
+])('refuses lost output, but no text that only looks like a command: %j', async (sql, isRefused) => {
+  const errors: Error[] = [];
+  await buffer(Readable.from([Buffer.from(sql)]).pipe(untilFileNamed((error) => errors.push(error))));
+  const { said } = await runInDyno(['pg:psql', '-f', 'FILE'], sql);
+  expect([errors.length > 0, said.includes('psql runs in a dyno')]).toEqual([isRefused, isRefused]);
+});
+
 test('uploads a script last, and never a part of it that could run', async () => {
   await using dir = await tempDir();
   const [main, other] = [join(dir.path, 'main.sql'), join(dir.path, 'a b.sql')];

@@ -43,7 +43,7 @@ export async function expectSqlFilesToRun(peer: Peer, app: string, cwd: string):
   );
   const imported = await psql('-c', 'CREATE TEMP TABLE t (n int)', '-c', "\\copy t from 'my db/out.csv'");
   expect(imported.stdout).toContain(`COPY ${ROWS}`);
-  for (const input of ['SELECT 1 \\g out.txt', "\\copy (SELECT 1) to 'out.txt'"]) {
+  for (const input of ['SELECT 1 \\g (format=csv) out.txt', "\\copy (SELECT 1) to 'out.txt'"]) {
     const lost = await peer.tryKith(['pg:psql', '-a', app], { cwd, input: `${input}\nSELECT 'went on';\n` });
     expect(lost).toMatchObject({ status: 1, stdout: '', stderr: expect.stringContaining('cannot write') });
   }

@@ -11,8 +11,9 @@ import { replaceFile } from '../../../../outside/replace.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { fileError } from '../../line/file-error.ts';
+import { commandFinder } from './command-finder.ts';
 import { runDatabaseClient, type DatabaseClient } from './database-client.ts';
-import { fileReadBy, fileWrittenBy, LINE_CHARS_MAX, type CopiedFile } from './sql-files.ts';
+import { feedsProgram, fileReadBy, fileWrittenBy, type CopiedFile } from './sql-files.ts';
 
 /** The kernel ends `psql` at its first write to a file, however the command names that file. */
 export const NO_WRITES = ['export PSQL_HISTORY=/dev/null', 'ulimit -c 0', 'ulimit -f 0'];
@@ -27,9 +28,19 @@ export function cannotWrite(file: string | null): CliError {
   });
 }
 
+/** Null unless the command's output would stay in the dyno. `psql` ignores the failure of a program that it feeds. */
+export function lostOutput(command: string): CliError | null {
+  const written = fileWrittenBy(command);
+  if (written !== null) return cannotWrite(written);
+  if (!feedsProgram(command)) return null;
+  return new CliError('psql runs in a dyno, so it cannot write to a program on this computer', {
+    hint: 'Pipe the output of this command instead: `kith pg:psql -c "\\copy TABLE to stdout csv" -a APP`',
+  });
+}
+
 export function cannotRead(file: string): CliError {
   return new CliError(`psql runs in a dyno, so it cannot read "${file}"`, {
-    hint: 'Name the file by a relative path, and run the command with -c or the script with `kith pg:psql -f FILE -a APP`',
+    hint: 'Use a relative path. Pass the SQL with -c, or run `kith pg:psql -f FILE -a APP`',
   });
 }
 
@@ -82,42 +93,44 @@ export async function copyToFile(
 
 /** Passes a piped script on, and ends it before the first line that names a file. */
 export function untilFileNamed(onNamed: (error: CliError) => void): Transform {
-  /** The start of a line that may be a command of `psql`. */
+  const commandIn = commandFinder();
+  /** An unfinished line, which `psql` would not read yet either. */
   let held = '';
-  let isInLine = false;
   let state: 'new' | 'begun' | 'ended' = 'new';
-  const pass = (stream: Transform, text: string, isLast: boolean): void => {
-    if (state === 'ended') return;
-    let end = text.length;
-    for (const { 1: line = '', index, 0: all } of text.matchAll(/(?:^|\n)([ \t]*\\[^\n]*|[ \t]+$)/g)) {
-      if ((isInLine && index === 0 && line === all) || line.length >= LINE_CHARS_MAX) continue;
-      const start = index + all.length - line.length;
-      if (!isLast && index + all.length === text.length) {
-        end = start;
-        break;
+  const pass = (stream: Transform, lines: string): void => {
+    if (state === 'ended' || lines === '') return;
+    let start = 0;
+    for (const line of lines.split('\n')) {
+      const command = commandIn(line);
+      const error = command === null ? null : pipedRefusal(command);
+      if (error !== null) {
+        onNamed(error);
+        // Most scripts come in one piece. Then nothing runs, not even a TRUNCATE before the `\copy`.
+        if (state === 'begun') stream.push(lines.slice(0, start), 'latin1');
+        state = 'ended';
+        stream.push(null);
+        return;
       }
-      const [read, written] = [fileReadBy(line), fileWrittenBy(line)];
-      if (read === null && written === null) continue;
-      onNamed(read === null ? cannotWrite(written) : cannotRead(read));
-      // Most scripts come in one piece. Then nothing runs, not even a TRUNCATE before the `\copy`.
-      if (state === 'begun') stream.push(text.slice(0, start), 'latin1');
-      state = 'ended';
-      stream.push(null);
-      return;
+      start += line.length + 1;
     }
-    held = text.slice(end);
-    if (end === 0) return;
-    [state, isInLine] = ['begun', text[end - 1] !== '\n'];
-    stream.push(text.slice(0, end), 'latin1');
+    state = 'begun';
+    stream.push(lines, 'latin1');
   };
   return new Transform({
     transform(chunk: Buffer, _, done): void {
-      pass(this, held + chunk.toString('latin1'), false);
+      const end = chunk.lastIndexOf('\n') + 1;
+      if (end > 0) pass(this, held + chunk.toString('latin1', 0, end));
+      held = (end > 0 ? '' : held) + chunk.toString('latin1', end);
       done();
     },
     flush(done): void {
-      pass(this, held, true);
+      pass(this, held);
       done();
     },
   });
+}
+
+function pipedRefusal(command: string): CliError | null {
+  const read = fileReadBy(command);
+  return read === null ? lostOutput(command) : cannotRead(read);
 }

@@ -6,15 +6,16 @@ import { pipeline } from 'node:stream/promises';
 import { pack } from 'tar-stream';
 import { fileError } from '../../line/file-error.ts';
 import { portablePath } from '../../portable-path.ts';
+import { commandFinder } from './command-finder.ts';
 
 const INCLUDE = /^[ \t]*\\(i|include|ir|include_relative)[ \t]+(?:'([^']+)'|([^\s;]+))/;
 const OUTPUT = /^[ \t]*\\(?:o|out|gx?|w|write)[ \t]+(?:'([^']+)'|([^\s;(][^\s;]*))/;
+const PIPED_OUTPUT = /^[ \t]*\\(?:o|out|gx?|w|write)[ \t]+(?:\([^)]*\)[ \t]*)?\|/;
 const COPY_TOKENS = /'(?:[^']|'')*'|"[^"]*"|[()]|[^\s()'";]+/g;
 const NOT_A_FILE = /^(?:p?std(?:in|out)$|program$|\||\/dev\/)/i;
-/** A row of COPY data can be far longer than any command that names a file. */
-export const LINE_CHARS_MAX = 8_192;
 
 type SqlFile = { readonly path: string; readonly size: number };
+type CopyTarget = { readonly token: string; readonly index: number; readonly isWritten: boolean };
 type OnCommand = (line: string) => void;
 
 /** By their portable paths, at which the dyno gets them. */
@@ -27,22 +28,33 @@ export type CopiedFile = {
   readonly withStdout: string;
 };
 
-/** The file of a `\copy` command, or null. It follows the first `to` or `from` outside quotes and parentheses. */
-export function fileCopiedBy(command: string): CopiedFile | null {
+/** The word after the first `to` or `from` of a `\copy` command, outside quotes and parentheses. */
+function copyTarget(command: string): CopyTarget | null {
   if (!/^[ \t]*\\copy\s/i.test(command)) return null;
   let depth = 0;
   let direction: string | null = null;
   for (const { 0: token, index } of command.matchAll(COPY_TOKENS)) {
-    if (direction !== null) {
-      const file = fileAmong([/^'(.*)'$/s.exec(token)?.[1]?.replaceAll("''", "'"), token]);
-      const isWritten = direction === 'to';
-      const withStdout = `${command.slice(0, index)} stdout ${command.slice(index + token.length)}`;
-      return file === null ? null : { file, isWritten, withStdout };
-    }
+    if (direction !== null) return { token, index, isWritten: direction === 'to' };
     depth += Number(token === '(') - Number(token === ')');
     if (depth === 0 && /^(?:to|from)$/i.test(token)) direction = token.toLowerCase();
   }
   return null;
+}
+
+/** The file of a `\copy` command, or null. */
+export function fileCopiedBy(command: string): CopiedFile | null {
+  const target = copyTarget(command);
+  if (target === null) return null;
+  const { token, index, isWritten } = target;
+  const file = fileAmong([/^'(.*)'$/s.exec(token)?.[1]?.replaceAll("''", "'"), token]);
+  const withStdout = `${command.slice(0, index)} stdout ${command.slice(index + token.length)}`;
+  return file === null ? null : { file, isWritten, withStdout };
+}
+
+/** Whether a command of `psql` sends its output to a program. */
+export function feedsProgram(command: string): boolean {
+  const target = copyTarget(command);
+  return target === null ? PIPED_OUTPUT.test(command) : target.isWritten && /^program$/i.test(target.token);
 }
 
 /** The file that a command of `psql` reads, or null. */
@@ -134,15 +146,17 @@ export function packSqlFiles(files: SqlFiles, onError: (error: Error) => void): 
 async function* commandLines(path: string): AsyncGenerator<string> {
   // The decoder drops a byte order mark.
   const decoder = new TextDecoder();
+  const commandIn = commandFinder();
   let rest = '';
   try {
     for await (const chunk of createReadStream(path)) {
-      const lines = (rest + decoder.decode(chunk as Buffer, { stream: true })).split('\n');
-      rest = (lines.pop() ?? '').slice(0, LINE_CHARS_MAX);
-      yield* lines.filter((line) => line.length < LINE_CHARS_MAX && /^[ \t]*\\[icogw]/i.test(line));
+      const lines = decoder.decode(chunk as Buffer, { stream: true }).split('\n');
+      lines[0] = `${rest}${lines[0]}`;
+      rest = lines.pop() ?? '';
+      yield* lines.flatMap((line) => commandIn(line) ?? []);
     }
   } catch (error) {
     throw fileError(path, error);
   }
-  yield rest;
+  yield commandIn(rest) ?? '';
 }
