@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { formationResource, processTypes } from '../../src/api/dynos/formation.ts';
+import { jobResource } from '../../src/api/dynos/job.ts';
 import { scaleAtStart } from '../../src/api/dynos/stop-start.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { toJobSpec } from '../../src/dynos/schedule/job-fields.ts';
@@ -82,6 +83,20 @@ test.each<[string, Command[], boolean]>([
   const [peer] = clusterWithApp(1) as [TestPeer];
   for (const command of [...RUN, ...commands]) peer.run(command);
   expect(jobsOf(peer.app()).map((job) => job.pause?.isPaused === true)).toEqual([isPaused]);
+});
+
+test.each<[string, Command[]]>([
+  ['click Start', [BY_STOP, STOP]],
+  ['kith schedule:resume', [BY_STOP, STOP, scale({ web: 1 })]],
+  ['kith schedule:resume', [pause(true), BY_STOP, STOP]],
+])('a paused job advises "%s" where that is the next step', (advice, commands) => {
+  const [peer] = clusterWithApp(1) as [TestPeer];
+  for (const command of [...RUN, JOB, ...commands]) peer.run(command);
+  const status = { runs: [], problem: null, now: 0 };
+  const problems = jobsOf(peer.app()).map(
+    (job) => jobResource(peer.view, [], peer.app(), job, status).problem,
+  );
+  expect(problems).toEqual([expect.stringContaining(advice)]);
 });
 
 test("a user's pause outlasts a stop and a start on the other side of a split", () => {

@@ -3,9 +3,10 @@ import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Job, Overlap } from '../../ledger/jobs/job-types.ts';
-import { waitsForStart } from '../../ledger/jobs/jobs-of.ts';
+import { runsWithoutItsJobs, waitsForStart } from '../../ledger/jobs/jobs-of.ts';
 import type { View } from '../../ledger/view.ts';
 import { nextTick } from '../../dynos/schedule/schedule.ts';
+import { MARKER_VAR } from '../../lib/settings/compose-marker.ts';
 import { appRef, type AppRef } from '../app.ts';
 import { isoTime } from '../time.ts';
 import { unmountedField, type TypeMounts } from './type-mounts.ts';
@@ -88,9 +89,10 @@ export function jobResource(
 
 function whyPaused(app: App): string {
   const resume = `\`kith schedule:resume -a ${app.name}\``;
-  return waitsForStart(app)
-    ? `it was paused when the app was stopped. To resume it, run ${resume}`
-    : `it is paused until ${resume}`;
+  if (!waitsForStart(app)) return `it is paused until ${resume}`;
+  if (runsWithoutItsJobs(app)) return `it was paused when the app was stopped. To resume it, run ${resume}`;
+  const orCompose = app.config.has(MARKER_VAR) ? ', or run `kith compose:up`' : '';
+  return `the app is stopped. To start it and its jobs, click Start in the dashboard${orCompose}`;
 }
 
 export function jobRunResource({ members }: View, run: JobRun): JobRunResource {
