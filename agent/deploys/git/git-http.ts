@@ -27,6 +27,7 @@ export function start(response: ServerResponse, type: string): void {
 /**
  * Pipes the request body to git, and git's output to the response. Git continues if the client disconnects.
  * @param settle runs after git's output ends and before the response ends
+ * @param onSent sees each chunk that git gets
  */
 export async function exchange(
   request: IncomingMessage,
@@ -34,10 +35,13 @@ export async function exchange(
   stdin: NodeJS.WritableStream | null,
   stdout: Readable | null,
   settle: () => Promise<void> = () => Promise.resolve(),
+  onSent?: (chunk: Buffer) => void,
 ): Promise<void> {
   if (stdin === null || stdout === null) throw new PlatformError('internal', 'Git has no pipes');
   const isZipped = /^(?:x-)?gzip$/.test(request.headers['content-encoding'] ?? '');
-  const sent = isZipped ? pipeline(request, createGunzip(), stdin) : pipeline(request, stdin);
+  const body: Readable = isZipped ? createGunzip() : request;
+  const sent = pipeline(isZipped ? [request, body, stdin] : [request, stdin]);
+  if (onSent !== undefined) body.on('data', onSent);
   // Git closes its input early when it rejects a request. Its output has the reason.
   sent.catch(() => undefined);
   response.on('close', () => stdout.resume());

@@ -12,7 +12,7 @@ import { containsLatest, deployPush, describeError, type DeployParts } from './d
 import { hangUp, refuseUpload } from './end-push.ts';
 import { exchange, protocolEnv, start } from './git-http.ts';
 import { exitStatus, spawnGit } from './git-process.ts';
-import { readPush } from './push-hook.ts';
+import { readPush, watchForAtomic } from './push-hook.ts';
 import { PUSH_BYTES_MAX, whenTooLarge } from './push-limits.ts';
 import { nameApp } from '../../../src/lib/text/name-app.ts';
 import { branchOf } from '../../../src/ledger/releases/latest-push.ts';
@@ -25,7 +25,12 @@ export type PushParts = DeployParts & {
 };
 
 /** The hook's socket, the one-time secret that marks the verdict line, and a signal for the end of the client's connection. */
-type Hook = { readonly socket: Duplex; readonly verdict: string; readonly left: AbortSignal };
+type Hook = {
+  readonly socket: Duplex;
+  readonly verdict: string;
+  readonly left: AbortSignal;
+  readonly isAtomic: () => boolean;
+};
 
 /**
  * Receives a pack into git's quarantine and responds to the hook. Once the build has started, the release and the ref
@@ -56,13 +61,15 @@ export async function receivePush(
     addAbortListener(refused, () => refuseUpload(upload, refused));
   const left = new AbortController();
   response.once('close', () => left.abort());
-  const answered = answerHook(parts, { socket, verdict, left: left.signal }, repo, asker, () =>
+  const { see, isAtomic } = watchForAtomic();
+  const answered = answerHook(parts, { socket, verdict, left: left.signal, isAtomic }, repo, asker, () =>
     hangUp(upload),
   );
+  const settle = async (): Promise<void> => {
+    if ((await answered) !== null) await restoreWhole(parts, repo, app);
+  };
   try {
-    await exchange(request, response, git.stdin, git.stdout, async () => {
-      if ((await answered) !== null) await restoreWhole(parts, repo, app);
-    });
+    await exchange(request, response, git.stdin, git.stdout, settle, see);
     const status = await exit;
     log.info({ app: app.id, user, status }, 'push ended');
   } finally {
@@ -101,13 +108,13 @@ function settings(hooks: string): readonly string[] {
  */
 async function answerHook(
   parts: PushParts,
-  { socket, verdict, left }: Hook,
+  { socket, verdict, left, isAtomic }: Hook,
   repo: string,
   { app, user, ended }: GitAsker,
   leave: () => void,
 ): Promise<DisposableStack | null> {
   const { repos, localPeer, watchSites, log } = parts;
-  const push = await readPush(socket);
+  const push = await readPush(socket, isAtomic);
   if (push === null) {
     // Git may have rejected the pack because an object that it builds on is damaged.
     repos.doubt(app);

@@ -166,12 +166,30 @@ test('releases nothing if git would refuse any ref of the push', async () => {
     ['--atomic', 'main', 'v1:refs/heads/other'],
     ['main', 'main:refs/heads/a', 'main:refs/heads/a/b'],
     ['main', 'main:refs/odd'],
+    ['--atomic', 'main', ':topic', 'main:refs/heads/topic/a'],
+    ['main', ':topic', 'v1:refs/heads/topic/a'],
   ]) {
     const { status, output } = await copy.git('push', url, ...refs);
     expect(output, refs.join(' ')).toMatch(/Push rejected, (?:git would refuse .*: \S|main must point)/);
     expect([status, one.localPeer.current(one.app.id).number]).toEqual([1, 1]);
   }
   expect((await copy.git('push', '--atomic', url, 'main', 'v1', ':topic')).status).toBe(0);
+});
+
+test('accepts a push that renames a branch to a name below it, or back', async () => {
+  await using one = await openOne();
+  await using copy = await workingCopy();
+  const pushAll = async (web: string) => {
+    await copy.commit({ Procfile: `web: ${web}` });
+    return (await copy.git('push', '--prune', one.peer.url(one.app), 'refs/heads/*:refs/heads/*')).status;
+  };
+  await copy.commit({ Procfile: 'web: w' });
+  await copy.git('branch', 'a');
+  expect(await pushAll('x')).toBe(0);
+  await copy.git('branch', '-m', 'a', 'a/b');
+  expect(await pushAll('y')).toBe(0);
+  await copy.git('branch', '-m', 'a/b', 'a');
+  expect(await pushAll('z')).toBe(0);
 });
 
 test('serves clones and pushes at every peer after a release that names a tag', async () => {
