@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { encodeRaw, rawOf } from '../../src/api/files/raw-path.ts';
-import { fetchBackup, saveBackup, outputFile, parseAppAndName } from '../lib/data/backups.ts';
+import { fetchBackup, saveBackup, parseAppAndName } from '../lib/data/backups.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { copyPath, PATH_FLAG } from '../lib/data/copies.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
@@ -13,7 +13,7 @@ import { localPath } from '../lib/local-name.ts';
 export default defineCommand({
   args: {
     backup: { is: 'required', summary: 'id from `kith backups`' },
-    file: { is: 'optional', summary: 'the same as --output' },
+    file: { is: 'optional', sameAs: 'output', summary: 'the same as --output' },
   },
   flags: {
     output: { short: 'o', value: 'FILE', summary: 'file to write' },
@@ -29,7 +29,7 @@ export default defineCommand({
   ],
   async run(context) {
     const { api, args, flags } = context;
-    const file = outputFile(flags.output, args.file);
+    const file = flags.output ?? args.file;
     if (file === undefined) throw new UsageError('No file specified', 'Add -o FILE');
     if (flags.folder !== undefined) {
       if (flags.volume !== undefined)

@@ -1,14 +1,8 @@
-import {
-  PASSPHRASE_HELP,
-  passphraseHeaders,
-  readNewPassphrase,
-  saveBackup,
-  outputFile,
-} from '../lib/data/backups.ts';
+import { PASSPHRASE_HELP, passphraseHeaders, readNewPassphrase, saveBackup } from '../lib/data/backups.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
-  args: { file: { is: 'optional', summary: 'the same as --output' } },
+  args: { file: { is: 'optional', sameAs: 'output', summary: 'the same as --output' } },
   flags: {
     output: { short: 'o', value: 'FILE', summary: 'file to write (default: kith-cluster-DATE.tar.age)' },
     partial: { kind: 'boolean', summary: 'leave out data that is not reachable' },
@@ -18,8 +12,7 @@ export default defineCommand({
   async run(context) {
     const { args, flags, world } = context;
     const file =
-      outputFile(flags.output, args.file) ??
-      `kith-cluster-${new Date(world.now()).toISOString().slice(0, 10)}.tar.age`;
+      flags.output ?? args.file ?? `kith-cluster-${new Date(world.now()).toISOString().slice(0, 10)}.tar.age`;
     const headers = passphraseHeaders(await readNewPassphrase(world));
     await saveBackup(context, `/kith/cluster/backup?partial=${flags.partial}`, file, { headers });
   },

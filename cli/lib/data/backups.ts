@@ -80,12 +80,6 @@ export function parseAppAndName(flag: string, text: string): { readonly app: str
   return { app, name };
 }
 
-/** The file to write, which a command takes with --output or in its older form. */
-export function outputFile(output: string | undefined, older: string | undefined): string | undefined {
-  if (output === undefined || older === undefined) return output ?? older;
-  throw new UsageError(`Expected one file to write, got "${output}" and "${older}"`);
-}
-
 export async function saveBackup(
   session: Session,
   url: string,
