@@ -20,7 +20,7 @@ export default defineCommand({
     },
   },
   details:
-    "A volume is a folder that outlives dynos and releases. It is stored on one host, and dynos that mount it run on that host. With --from, the dyno stops, the volume gets its SQLite databases or its image's VOLUME, and the dyno starts again. The volume that a pulled image already has only takes the name. Data in several folders gets one volume for each.",
+    "A volume is a folder that outlives dynos and releases. It is stored on one host, and dynos that mount it run on that host. With --from, the dyno stops, the volume gets its SQLite databases or its image's VOLUME, and the dyno starts again. If a pulled image's VOLUME has a volume already, --from only renames that. Data in several folders gets one volume for each.",
   examples: [
     'kith volumes:create data --peer pi',
     'kith volumes:mount data web:/app/data',

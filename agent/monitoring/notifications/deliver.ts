@@ -26,7 +26,7 @@ const FAILED_ANSWER = z.union([
 /** A message, with the names of its cluster and of the peer that sends it. */
 export type Letter = Message & { readonly cluster: string; readonly peer: string };
 
-/** Makes one attempt. Rejects if nobody got the message. Resolves with the recipients that did not, in words, or null. */
+/** Makes one attempt. Rejects if nobody got the message. Resolves with a sentence that names refused recipients, or null. */
 export async function deliver(
   target: Target,
   letter: Letter,

@@ -25,7 +25,7 @@ export function missingState(
   return why === null ? null : { status: 'missing', error: `The backup is missing, because ${why}` };
 }
 
-/** Such a host cannot write to the ledger, so only its facts tell. Its backups are not on its disk for volumes. */
+/** Only a host's facts show this, because it cannot write to the ledger. Backups survive the loss of a separate disk for volumes. */
 function isInLostDirectory(peers: Present['peers'], copy: RecordedCopy): boolean {
   if (copy.kind === 'trash' || copy.location.type !== 'peer') return false;
   const disk = peers.find(({ peer }) => peer === copy.peer)?.facts?.disk;

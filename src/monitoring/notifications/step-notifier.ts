@@ -151,7 +151,7 @@ export function stepNotifier(
   return { state: { ...state, busy, retries }, effects };
 }
 
-/** Takes the result of a delivery. A message that some recipients have got counts as told, and is not repeated. */
+/** Takes the result of a delivery. A message that some recipients received counts as told, and is not repeated. */
 export function settleSend(
   before: NotifierState,
   send: Send,

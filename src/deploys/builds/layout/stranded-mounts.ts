@@ -60,7 +60,7 @@ export function mustStrandNothing(view: View, app: App, moveOf: (type: ProcessTy
     ),
     {
       hint: visibleText(
-        `To keep the files, ${steps.join(', then ')}. If the app names the old path in full, the mount can stay once a config var of the new release has that path`,
+        `To keep the files, ${steps.join(', then ')}. If the app uses the absolute path, the mount can stay: put that path in a config var of the new release`,
       ),
     },
   );
@@ -96,7 +96,7 @@ function* strandedMounts(view: View, app: App, moveOf: (type: ProcessType) => Mo
     }
 }
 
-/** Null if the path need not move. Every path is below the root, so that home says nothing. */
+/** Null if the path need not move. Nothing moves away from the root, because every path is below it. */
 function movedPath({ from, to, values }: Move, path: string): string | null {
   if (from === to || from === '' || !path.startsWith(`${from}/`)) return null;
   if (values.some((value) => namesInFull(value, path))) return null;

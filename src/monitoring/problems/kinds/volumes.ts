@@ -312,7 +312,7 @@ export const VOLUME_KINDS = {
       why: `Backup ${ids[0]} no longer counts, because ${cause}`,
       hint: isAway
         ? 'Mount the disk, and its backups count again. If the folder is gone for good, create it and schedule the backup again, or choose another target'
-        : `Put the files back, or make a new backup with \`kith backups:run ${id}\`. \`kith backups\` lists the missing ones, and \`kith backups:destroy ${ids[0]}\` removes that record`,
+        : `Put the files back, or make a new backup with \`kith backups:run ${id}\`. \`kith backups\` lists the missing ones, and \`kith backups:destroy ${ids[0]}\` takes one off that list`,
       ...(!isAway && { remedy: { type: 'run_backup', schedule: id } }),
     }),
   },
