@@ -7,6 +7,7 @@ import type { App } from '../../../ledger/apps/app-types.ts';
 import { privilegesOf } from '../../../ledger/containers/privileges.ts';
 import type { View } from '../../../ledger/view.ts';
 import { sharedVolume } from '../../../ledger/volumes/shares.ts';
+import { MARKER_VAR } from '../../../lib/settings/compose-marker.ts';
 import { visibleText } from '../../../lib/text/visible-text.ts';
 import { nameOf } from './paths.ts';
 
@@ -26,9 +27,9 @@ type Stranded = {
 };
 
 /** A Compose file names its mounts itself. */
-export function hasMountsToKeep({ group, volumes, shares, containers }: App): boolean {
+export function hasMountsToKeep({ config, volumes, shares, containers }: App): boolean {
   return (
-    group === null &&
+    config.get(MARKER_VAR)?.value == null &&
     (shares.size > 0 ||
       volumes.values().some(({ mount }) => mount !== null) ||
       containers.values().some((each) => privilegesOf(each, 'folder').length > 0))

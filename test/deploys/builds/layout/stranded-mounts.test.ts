@@ -11,7 +11,7 @@ const volumeAt = (path: string, links?: string[]) => ({
   volumes: new Map([['v', { name: 'data', mount: { type: 'web', path }, links }]]),
 });
 const container = (fields: object) => ({ containers: new Map([['web', { settings: {}, ...fields }]]) });
-const varOf = (value: string) => ({ config: new Map([['DATA', { value: Buffer.from(value) }]]) });
+const varOf = (value: string, key = 'DATA') => ({ config: new Map([[key, { value: Buffer.from(value) }]]) });
 
 test.each<[string, string, object, string | null]>([
   ['/app', '/srv/', volumeAt('/app/data'), '`kith volumes:mount data web:/srv/data -a shop`'],
@@ -24,7 +24,8 @@ test.each<[string, string, object, string | null]>([
   ['/app', '/srv', volumeAt('/app/media'), null],
   ['', '/app', volumeAt('/data'), null],
   ['/app', '/srv', { ...volumeAt('/app/data'), ...container({ settings: { workingDir: '/app' } }) }, null],
-  ['/app', '/srv', { ...volumeAt('/app/data'), group: {} }, null],
+  ['/app', '/srv', { ...volumeAt('/app/data'), group: {} }, 'web:/srv/data'],
+  ['/app', '/srv', { ...volumeAt('/app/data'), ...varOf('{}', 'KITH_COMPOSE') }, null],
   [
     '/app',
     '/srv',
@@ -58,7 +59,7 @@ test.each<[string, string, object, string | null]>([
   const { signal } = new AbortController();
   const hint = await mustKeepMounts(
     { blobs, localPeer },
-    localPeer.app(id),
+    { ...localPeer.app(id), config },
     await imageIn(to),
     signal,
     config,
