@@ -73,7 +73,7 @@ const RAW_RENAMES = {
     'agent/data/backups/host-folders/add-files.ts',
     'agent/data/live-copy-engine/{files/apply-batch,verification/keep-unclear}.ts',
     'agent/{dynos/runtimes/docker/images/image-volumes,data/volumes/swap-entries}.ts',
-    'agent/data/volumes/unkept/data-keeper.ts',
+    'agent/data/volumes/unkept/fill-volume.ts',
   ],
   'must note the move even if the sync after it fails': ['agent/lib/files/disk.ts'],
   'must rename in the same turn as its checks, and syncs afterwards': [

@@ -41,7 +41,7 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/lib/files/state-file.ts': 'replaceFileSync; await replaceFile',
     'agent/data/backups/cluster/snapshot-cluster.ts': 'await this.#parts.resticWorkspace.note',
     'agent/lib/files/disk-copies.ts': 'await moveDurably',
-    'agent/data/volumes/unkept/data-keeper.ts': 'await moveDurably',
+    'agent/data/volumes/unkept/fill-volume.ts': 'await moveDurably',
     'agent/data/volumes/volume-sizes.ts': 'await replaceFile',
     'cli/lib/data/databases/psql-files.ts': 'replaceFile',
     'cli/lib/heroku/preload-env.ts': 'replaceFileSync',

@@ -52,3 +52,5 @@ export interface UnkeptFiles {
   /** Resolves once no order for the volume is open. Rejects if it lacks some files then, or an attempt fails. */
   untilKept(peer: PeerId, volume: VolumeId): Promise<void>;
 }
+
+export type KeepPart = KeepOrder['parts'][number];

@@ -2,13 +2,14 @@
 import { dynoCopyId, restoreCommand } from '../../../src/api/data/ended-data.ts';
 import { mustFindVolume } from '../../../src/api/data/volume.ts';
 import { findFileSource } from '../../../src/api/files/file-sources.ts';
+import { mayKeepOn } from '../../../src/dynos/containers/plan-declared.ts';
 import { messageOf } from '../../../src/errors.ts';
-import type { PeerId, VolumeId } from '../../../src/ids.ts';
+import type { PeerId, ProcessType, VolumeId } from '../../../src/ids.ts';
 import type { Writer } from '../../../src/interfaces/unkept-files.ts';
 import { declaredVolumes, hasKithsName } from '../../../src/ledger/volumes/declared-volume.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { mustSuitType } from '../../../src/ledger/volumes/mount-rules.ts';
-import { mountedBy, sharesFrom } from '../../../src/ledger/volumes/shares.ts';
+import { sharesFrom } from '../../../src/ledger/volumes/shares.ts';
 import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
 import { listSome } from '../../../src/lib/text/list-some.ts';
@@ -38,9 +39,9 @@ export async function mountVolumeAt(
   if (made === undefined) return { id: volume.id, warnings: await mountOverFiles(request, volume, mount) };
   const [ref, { name }] = [{ app: app.id, volume: made.id }, volume];
   const files = `the files at "${visibleText(mount.path)}"`;
-  const isInUse = volume.mount !== null || sharesFrom(request.view(), app.id, volume.id).length > 0;
-  // Instead of a copy into the empty volume, the one with the files takes its name.
-  if (!isInUse && (await isEmpty(request, volume))) {
+  const isUsed = isInUse(request, volume);
+  // The volume with the files takes the empty one's name, which saves a copy.
+  if (!isUsed && (await isEmpty(request, volume))) {
     await request.command({ type: 'volume.rename', ...ref, name, replaces: volume.id });
     await inView(request, READY_MS, () => request.app().volumes.get(made.id)?.name === name);
     const warnings = [`The volume has ${files}, and replaces "${made.name}", whose backups keep that name.`];
@@ -52,7 +53,7 @@ export async function mountVolumeAt(
   await request.command({ type: 'volume.mount', ...ref, mount: null });
   const place = { process: mount.type, path: mount.path };
   await request.command({ type: 'volume.mount', app: app.id, volume: volume.id, mount: place });
-  const why = isInUse ? 'it is in use' : 'it already has files';
+  const why = isUsed ? 'it is in use' : 'it already has files';
   const warning = `The volume does not get ${files}, because ${why}. They stay in "${made.name}", which is now unmounted.`;
   return { id: volume.id, warnings: [warning] };
 }
@@ -122,8 +123,7 @@ async function giveFiles(
   const latest = (): Volume => mustFindVolume(request.app(), volume.id);
   try {
     if (!(await isEmpty(request, volume))) return 'it already has files';
-    if (volume.mount !== null || sharesFrom(request.view(), ref.app, volume.id).length > 0)
-      return 'it is in use';
+    if (isInUse(request, volume)) return 'it is in use';
     if (writerOf(volume) !== writer.peer) {
       if (!mayMove(request, volume, type, writer.peer)) return 'it is on another host';
       await api.volumes.move(ref, writer.peer);
@@ -153,6 +153,10 @@ function suits(request: ApiRequest, volume: Volume, mount: Mount): boolean {
   }
 }
 
+function isInUse(request: ApiRequest, { id, mount }: Volume): boolean {
+  return mount !== null || sharesFrom(request.view(), request.app().id, id).length > 0;
+}
+
 async function isEmpty(request: ApiRequest, { id }: Volume): Promise<boolean> {
   const source = findFileSource(request.view(), presentOf(request), `volume.${id}`);
   return (
@@ -164,13 +168,8 @@ async function isEmpty(request: ApiRequest, { id }: Volume): Promise<boolean> {
 /** The type's other volumes and its pin say where it must run. */
 function mayMove(request: ApiRequest, moved: Volume, type: string, to: PeerId): boolean {
   // A volume is created on this peer by default. Any other was chosen, by the user or for its larger disk.
-  if (writerOf(moved) !== request.api.localPeer.self) return false;
-  const app = request.app();
-  const hosts = [
-    ...mountedBy(request.view(), app, type).flatMap(({ volume }) =>
-      volume === null ? [] : writerOf(volume),
-    ),
-    ...[...app.pins].flatMap(([pinned, { peer }]) => (pinned === type ? peer : [])),
-  ];
-  return hosts.every((peer) => peer === to);
+  return (
+    writerOf(moved) === request.api.localPeer.self &&
+    mayKeepOn(request.view(), request.app(), type as ProcessType, to)
+  );
 }

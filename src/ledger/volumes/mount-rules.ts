@@ -5,7 +5,7 @@ import type { App } from '../apps/app-types.ts';
 import type { View } from '../view.ts';
 import { mountedBy, shareKey, sharesFrom } from './shares.ts';
 import type { Volume } from './volume-types.ts';
-import { declaredVolumeId, declaredVolumes } from './declared-volume.ts';
+import { declaredVolumeId, declaredVolumes, hasKithsName } from './declared-volume.ts';
 import { writerOf } from './holders.ts';
 import { policyOf } from '../protection/policy.ts';
 
@@ -85,8 +85,7 @@ function typeFault(view: View, app: App, volume: Volume, { type, path, isShare }
   );
   // Only the Docker runtime nests mounts. Shares require that, and so does an image's `VOLUME` inside another mount.
   // The name also counts in a copy of the app, where the volume has another id.
-  const isForImage =
-    (volume.links !== undefined || volume.name.startsWith('at-')) && formatOf(app) === 'image';
+  const isForImage = (volume.links !== undefined || hasKithsName(volume)) && formatOf(app) === 'image';
   const mayNest = isShare || isForImage || volume.id === declaredVolumeId(app.id, type, path);
   const overlaps = others.some((other) =>
     mayNest || other.share !== null

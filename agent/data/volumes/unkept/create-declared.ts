@@ -3,7 +3,7 @@ import { declaredName, mayKeepOn, takenPaths } from '../../../../src/dynos/conta
 import { PlatformError } from '../../../../src/errors.ts';
 import type { ProcessType } from '../../../../src/ids.ts';
 import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
-import type { KeepOrder } from '../../../../src/interfaces/unkept-files.ts';
+import type { KeepOrder, KeepPart } from '../../../../src/interfaces/unkept-files.ts';
 import { BY_KITH } from '../../../lib/by-kith.ts';
 
 type Peer = Pick<LocalPeer, 'self' | 'view' | 'command' | 'when'>;
@@ -28,8 +28,8 @@ export async function createDeclared(localPeer: Peer, order: KeepOrder): Promise
   }
 }
 
-/** What the owner has set since the order wins. A refused mount would keep the dynos waiting for good. */
-export function mayMount(localPeer: Peer, order: KeepOrder, part: KeepOrder['parts'][number]): boolean {
+/** False if the owner has since set a mount or a pin that conflicts. A refused mount would keep the dynos waiting. */
+export function mayMount(localPeer: Peer, order: KeepOrder, part: KeepPart): boolean {
   const view = localPeer.view();
   const app = view.apps.get(order.app);
   const volume = app?.volumes.get(part.volume);

@@ -9,27 +9,21 @@
  *
  * Steps 2 and 3 are repeated until they succeed, also after a restart. If the dyno exits early, step 3 comes first.
  */
-import { isUtf8 } from 'node:buffer';
-import { readdir, rename, rm } from 'node:fs/promises';
-import { moveDurably } from '../../../../outside/replace.ts';
 import { DamagedContainer } from '../../../../src/dynos/containers/damaged-container.ts';
 import { messageOf, PlatformError } from '../../../../src/errors.ts';
 import type { AppId, DynoId, VolumeId } from '../../../../src/ids.ts';
 import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
 import type { LeftFiles, Runtime } from '../../../../src/interfaces/runtime.ts';
-import type { KeepOrder } from '../../../../src/interfaces/unkept-files.ts';
+import type { KeepOrder, KeepPart } from '../../../../src/interfaces/unkept-files.ts';
 import type { Volume } from '../../../../src/ledger/volumes/volume-types.ts';
 import { unkeptPaths } from '../../../../src/lib/reports/unkept-data.ts';
-import { listSome } from '../../../../src/lib/text/list-some.ts';
 import { BY_KITH } from '../../../lib/by-kith.ts';
 import { UNTIL_STUCK } from '../../../lib/chores/chore-types.ts';
 import type { Chores } from '../../../lib/chores/chores.ts';
 import { isEmptyFolder } from '../../../lib/files/disk.ts';
 import { freeBytesOf, UNPACK_RESERVE_MIB } from '../../../lib/files/keep-room.ts';
 import { oneAtATime } from '../../../lib/waiting/one-at-a-time.ts';
-import { swapEntries } from '../swap-entries.ts';
 import type { VolumeFolders } from '../volume-folders.ts';
-import { copyOut, folderRights } from './copy-out.ts';
 import type { KeepOrders } from './keep-orders.ts';
 
 const AGAIN = { firstMs: 1_000, maxMs: 30_000 };
@@ -188,37 +182,14 @@ export class DataKeeper {
     });
   }
 
-  async #fill(order: KeepOrder, part: KeepOrder['parts'][number], files: LeftFiles): Promise<void> {
-    const { folders, localPeer } = this.#parts;
-    const { volume, copy, data, ifWrittenSince } = part;
-    if (ifWrittenSince !== undefined) {
-      const { hasWritten } = await import('./has-written.ts');
-      if (!(await hasWritten(await files(data.folder, 'folder'), ifWrittenSince))) return;
-    }
-    const { takenPaths } = await import('../../../../src/dynos/containers/plan-declared.ts');
-    await using staged = await folders.scratch();
-    const app = localPeer.view().apps.get(order.app);
-    const mounts = [...order.parts.map(({ path }) => path), ...(app ? takenPaths(app, order.type) : [])];
-    const missing = await copyOut(files, data, mounts, staged.path);
-    const names = await readdir(staged.path);
-    if (missing.length > 0) {
-      const found = `the dyno no longer had ${listSome(missing)} when it stopped`;
-      this.#lacks.set(volume, refusal(found, 'See `kith logs -a APP`'));
-      if (names.length === 0) return;
-    }
-    if (this.#volumeAt(order.app, part) === undefined) {
-      const found = 'its volume was destroyed or recovered on another host meanwhile';
-      this.#lacks.set(volume, refusal(found, 'The files are safe as kept data. See `kith backups -a APP`'));
-      return await moveDurably(staged.path, await folders.keptPath(volume, copy));
-    }
-    const live = folders.path(volume, copy);
-    const giveRights = await folderRights(staged.path, data, names);
-    await moveOddNames(staged.path, live);
-    await swapEntries({ staged: staged.path, live, trash: folders.replacedPath(volume) }, names);
-    await giveRights(live);
+  async #fill(order: KeepOrder, part: KeepPart, files: LeftFiles): Promise<void> {
+    const { fillVolume } = await import('./fill-volume.ts');
+    const isHere = (): boolean => this.#volumeAt(order.app, part) !== undefined;
+    const lack = await fillVolume(this.#parts, { order, part, files, isHere });
+    if (lack !== null) this.#lacks.set(part.volume, refusal(lack.found, lack.hint));
   }
 
-  #volumeAt(app: AppId, { volume, copy }: KeepOrder['parts'][number]): Volume | undefined {
+  #volumeAt(app: AppId, { volume, copy }: KeepPart): Volume | undefined {
     const { localPeer } = this.#parts;
     const found = localPeer.view().apps.get(app)?.volumes.get(volume);
     return found?.place.peer === localPeer.self && found.place.copy === copy ? found : undefined;
@@ -232,17 +203,6 @@ export class DataKeeper {
       this.#failures.set(dyno, messageOf(error));
       throw error;
     }
-  }
-}
-
-/** A swap takes its paths as text, and so misses names that are not UTF-8. It syncs these moves too. */
-async function moveOddNames(staged: string, live: string): Promise<void> {
-  for (const name of await readdir(staged, { encoding: 'buffer' })) {
-    if (isUtf8(name)) continue;
-    const pathIn = (dir: string): Buffer => Buffer.concat([Buffer.from(`${dir}/`), name]);
-    // The volume was empty, so only an interrupted attempt can have put it there.
-    await rm(pathIn(live), { recursive: true, force: true });
-    await rename(pathIn(staged), pathIn(live));
   }
 }
 

@@ -86,8 +86,9 @@ export class DeclaredKeeper {
   }
 
   /**
-   * Whether this host has an order for the type afterwards.
+   * Writes an order for the type's due paths, if their volumes belong on this host.
    * @param starting the new dyno. It gets empty volumes unless an earlier dyno has files here
+   * @returns whether this host has an order for the type
    */
   order(kind: Kind, starting: DynoId | null): Promise<boolean> {
     const { localPeer, orders, logs, isUp } = this.#parts;
@@ -98,7 +99,7 @@ export class DeclaredKeeper {
       const [dyno = starting, record] = this.#sourceOf(kind) ?? [];
       if (app === undefined || dyno === null || paths.length === 0) return false;
       if (!mayKeepOn(view, app, kind.type, localPeer.self)) return false;
-      // The dyno that serves has the newer files, as after this host was down.
+      // A dyno that serves on another host has newer files, for example because this host was down.
       if (starting === null && !isUp(dyno) && this.#servesElsewhere(kind)) return false;
       const stores = [
         ...(record?.mounts ?? []),
@@ -109,7 +110,7 @@ export class DeclaredKeeper {
         copy: randomBytes(8).toString('hex'),
         path,
         data: { folder: path, databases: [], isWhole: true },
-        // Otherwise the old image's files would take the place of the new one's.
+        // A path that is new in this image takes the old dyno's files only if that dyno wrote there.
         ...(record && !stores.some((outer) => isWithin(outer, path)) && { ifWrittenSince: record.since }),
       }));
       await orders.set({ ...kind, dyno, parts, creates: true, isMounted: false, isSaved: !record });
