@@ -33,7 +33,7 @@ export function Volumes({ app, overview }: TabProps): VNode {
       <Loaded from={volumes}>
         {(all) =>
           all.length === 0 ? (
-            <Empty text="No volumes. Files outside a volume are lost when a dyno restarts." />
+            <Empty text="No volumes. Files outside a volume have no backup, and a restart can lose them." />
           ) : (
             <div class="stack">
               {all.map((volume) => (

@@ -126,10 +126,23 @@ test.for(['drain', 'power-cut'] as const)(
     const host = cluster.peers.find(({ id }) => id === dyno?.peer.id) ?? ash;
     await ash.kith(['ps:exec', '-a', app, '--', 'echo milk >/www/list']);
     expect(await ash.call(`/kith/apps/${app}/volumes`)).toEqual([]);
-    if (app === 'drain') await host.tryKith(['peers:drain', host.name, '--timeout', '60s']);
-    else {
+    const other = host === ash ? birch : ash;
+    if (app === 'drain') {
+      const refusal = async (...words: string[]) => (await ash.tryKith([...words, '-a', app])).stderr;
+      const next = `kith ps:restart web -a ${app}`;
+      await kith('volumes:create', 'far', '--peer', other.name);
+      await eventually(
+        async () =>
+          JSON.stringify(await ash.call('/kith/data')).includes('moves into a volume when web.1 restarts'),
+        { withinMs: WAIT_MS },
+      );
+      expect(await refusal('ps:pin', 'web', other.name)).toContain(next);
+      expect(await refusal('volumes:share', 'far', 'web:/far')).toContain(next);
+      expect(await refusal('volumes:mount', 'far', 'web:/far')).toContain(next);
+      await kith('volumes:destroy', 'far', '--confirm', 'far');
+      await host.tryKith(['peers:drain', host.name, '--timeout', '60s']);
+    } else {
       await host.killWithContainers();
-      const other = host === ash ? birch : ash;
       const logs = () => other.kith(['logs', '-a', app]);
       await expect.poll(logs, { timeout: WAIT_MS, interval: 2_000 }).toContain('which does not answer');
       await host.start();

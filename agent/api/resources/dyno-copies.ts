@@ -20,6 +20,7 @@ import type { ApiRequest } from '../api.ts';
 import { restoreFiles } from './files.ts';
 import { inView } from './in-view.ts';
 import { endedDataOf } from './unkept-data.ts';
+import { mustStrandNoFiles } from '../../../src/outcomes/declared-files.ts';
 
 type Part = TrashedData['kept'][number];
 type Place = { readonly app: string; readonly name: string };
@@ -119,6 +120,7 @@ async function intoNewVolumes(
   if (obstacle !== null) throw refusal(id, obstacle, toChoose(parts));
   // All volumes of a dyno are on one host.
   const peer = mounted.map(writerOf)[0] ?? app().pins.get(type as ProcessType)?.peer ?? source.peer;
+  mustStrandNoFiles(request.view(), request.peers(), { app: app(), type }, peer, `Cannot restore ${id}`);
   const made = plans.map((plan) => ({ ...plan, volume: randomUUID() as VolumeId }));
   const ref = { app: app().id };
   try {

@@ -33,6 +33,7 @@ import { declaredVolumes } from '../../../src/ledger/volumes/declared-volume.ts'
 import { heldRelease } from '../../../src/outcomes/records/fallback.ts';
 import { haveUpgraded } from '../../../src/upgraded.ts';
 import { idleSize } from '../../../src/api/idle-settings.ts';
+import { mustStrandNoFiles } from '../../../src/outcomes/declared-files.ts';
 
 export const formationRoutes = [
   route(formationEndpoints.list, list),
@@ -204,6 +205,9 @@ function pin(
   request.mustHaveUpgraded(FORMAT_WITH_UPKEEP, 'singletons and pins');
   const peer = peerNamed(request, name);
   mustRunImageOn(request.app(), request.peers(), peer, 'pin the dynos');
+  const pinned = { app: request.app(), type: mustFindProcessType(request.app(), request.param('type')) };
+  const what = `Cannot pin ${pinned.type} of "${pinned.app.name}"`;
+  mustStrandNoFiles(request.view(), request.peers(), pinned, peer, what);
   return setRule(request, { type: 'formation.pin', pin: { peer, devices: [...new Set(devices)].sort() } });
 }
 

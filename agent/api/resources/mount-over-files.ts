@@ -19,6 +19,7 @@ import type { ApiRequest } from '../api.ts';
 import { presentOf } from './copies.ts';
 import { inView } from './in-view.ts';
 import { endedDataOf } from './unkept-data.ts';
+import { mustStrandNoFiles } from '../../../src/outcomes/declared-files.ts';
 
 type Mount = { readonly type: string; readonly path: string };
 
@@ -68,8 +69,15 @@ async function mountOverFiles(request: ApiRequest, volume: Volume, mount: Mount)
   const { unkept } = request.api;
   const [app, began] = [request.app(), performance.now()];
   const isNew = volume.mount?.type !== type || volume.mount.path !== path;
-  const writers = isNew && suits(request, volume, mount) ? await unkept.hide(app.id, type, path) : [];
+  const isChange = isNew && suits(request, volume, mount);
+  const writers = isChange ? await unkept.hide(app.id, type, path) : [];
   const obstacle = writers.length === 0 ? null : await giveFiles(request, volume, mount, writers);
+  if (isChange) {
+    // The volume may just have moved to the files.
+    const host = writerOf(mustFindVolume(request.app(), volume.id));
+    const what = `Cannot mount "${volume.name}" from another host`;
+    mustStrandNoFiles(request.view(), request.peers(), { app: request.app(), type }, host, what);
+  }
   await request.command({
     type: 'volume.mount',
     app: app.id,

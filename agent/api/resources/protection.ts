@@ -28,9 +28,10 @@ import { route } from '../router.ts';
 import { BACKUP_SECRETS } from '../../../src/interfaces/backups.ts';
 import { newSeed } from '../../sites/lib/link-keys.ts';
 import { liveApps } from '../../../src/api/app.ts';
-import { unkeptDynos, unkeptResources } from '../../../src/api/data/unkept.ts';
+import { unkeptDynos, unkeptName, unkeptResources } from '../../../src/api/data/unkept.ts';
 import { listSome } from '../../../src/lib/text/list-some.ts';
 import { visibleText } from '../../../src/lib/text/visible-text.ts';
+import { withMoving } from '../../../src/outcomes/declared-files.ts';
 
 type Change = BodyOf<typeof protectionEndpoints.set>;
 
@@ -80,13 +81,20 @@ function siteLosses(before: Policy, { keep, sites }: Policy): readonly PolicyEff
 }
 
 function unkeptGaps(request: ApiRequest): readonly PolicyEffect[] {
-  const dynos = unkeptDynos(request.peers());
+  const dynos = withMoving(request.view(), request.peers(), unkeptDynos(request.peers()));
   return liveApps(request.view()).flatMap((app) =>
-    unkeptResources(app, dynos).map(({ dyno, paths, command }): PolicyEffect => ({
-      kind: 'gap',
-      subject: `data in ${listSome(paths.map(visibleText))} of ${app.name}`,
-      text: `is outside a volume, and is lost when ${dyno} restarts. To keep it, run \`${command}\``,
-    })),
+    unkeptResources(app, dynos).flatMap(({ dyno, paths, command }) => {
+      const { moving = [] } = dynos.find((each) => each.app === app.id && unkeptName(each) === dyno) ?? {};
+      return [...Map.groupBy(paths, (path) => moving.includes(path))].map(
+        ([isMoving, some]): PolicyEffect => ({
+          kind: 'gap',
+          subject: `data in ${listSome(some.map(visibleText))} of ${app.name}`,
+          text: isMoving
+            ? `has no backup until ${dyno} restarts, which moves it into a volume`
+            : `is outside a volume, and is lost when ${dyno} restarts. To keep it, run \`${command}\``,
+        }),
+      );
+    }),
   );
 }
 

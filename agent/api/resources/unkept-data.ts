@@ -9,11 +9,12 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { FORMAT_WITH_SAFE_DEFAULTS } from '../../../src/ledger/format.ts';
 import { haveUpgraded } from '../../../src/upgraded.ts';
 import { newestReleases } from '../../../src/ledger/releases/release-history.ts';
+import { withMoving } from '../../../src/outcomes/declared-files.ts';
 
 export const unkeptRoutes = [
   route(volumeEndpoints.unkept, async (request) => {
     const found = await request.api.unkept.look(request.app().id);
-    return ok(unkeptResources(request.app(), found));
+    return ok(unkeptResources(request.app(), withMoving(request.view(), request.peers(), found)));
   }),
   route(volumeEndpoints.ended, async (request) => {
     const app = request.app();
@@ -40,5 +41,5 @@ export async function endedDataOf(
   if (fates.length === 0 || !haveUpgraded(request.peers(), FORMAT_WITH_SAFE_DEFAULTS))
     return endedResources(app, fates, type);
   const { withoutDeclared } = await import('./declared-fates.ts');
-  return endedResources(app, withoutDeclared(app, fates), type);
+  return endedResources(app, withoutDeclared(request.view(), request.peers(), app, fates), type);
 }

@@ -13,6 +13,7 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { afterWaysChanged } from './privileges.ts';
+import { mustStrandNoFiles } from '../../../src/outcomes/declared-files.ts';
 
 export const volumeShareRoutes = [
   route(volumeEndpoints.shares, (request) => {
@@ -47,7 +48,9 @@ async function share(
   request.mustBeAllowed('operate', app);
   mustNotBeLost(request.view(), owner, volume);
   request.mustHaveUpgraded(FORMAT_WITH_SHARES, 'shared volumes');
-  mustSuitShares(request, writerOf(volume), `Cannot share volume "${volume.name}"`);
+  const what = `Cannot share volume "${volume.name}"`;
+  mustSuitShares(request, writerOf(volume), what);
+  mustStrandNoFiles(request.view(), request.peers(), { app, type }, writerOf(volume), what);
   const before = request.view();
   const from = { owner: owner.id, volume: volume.id, isReadOnly: read_only ?? false };
   await request.command({ type: 'volume.share', app: app.id, process: type, path, from });

@@ -6,10 +6,12 @@ import type { Replicas } from '../../../src/interfaces/replicas.ts';
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
 import { mustAllowHold } from '../../../src/ledger/volumes/hold-rules.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
+import { usersOf } from '../../../src/ledger/volumes/shares.ts';
 import { knowsMirrors } from '../../../src/data/live-copies/mirror-hosts.ts';
 import { movedTogether, mustBeMovable } from '../../../src/data/volumes/move-rules.ts';
 import { moveLive } from './live-move.ts';
 import type { VolumeWork, VolumeWorkParts } from './volume-work.ts';
+import { mustStrandNoFiles } from '../../../src/outcomes/declared-files.ts';
 
 /** How long the target peer has to confirm a move. It only needs to apply the last round and rename a folder. */
 const TAKEN_MS = 60_000;
@@ -39,6 +41,9 @@ export function moveVolume(
     await work.reached(to, `Cannot move volume "${volume.name}"`);
     await mustBeDue?.();
     const [view, peers] = [localPeer.view(), localPeer.peers()];
+    for (const each of movedTogether(view, owned))
+      for (const user of usersOf(view, each.app, each.volume))
+        mustStrandNoFiles(view, peers, user, to, `Cannot move volume "${volume.name}"`);
     const canPrepare = knowsMirrors(peers.find(({ peer }) => peer === to)?.facts);
     const isLive = volume.roles === undefined && canPrepare;
     if (!isLive || refs.length === 1) mustBeMovable(view, app, volume);

@@ -15,6 +15,8 @@ import { type DynoFate, type EndedDataResource, endedDataResource, oneOffLines }
 export type UnkeptDyno = Pick<DynoFact, 'dyno' | 'app' | 'type' | 'index'> & {
   readonly peer: PeerId;
   readonly unkept: readonly UnkeptData[];
+  /** The paths that its next restart moves into volumes. See `withMoving`. */
+  readonly moving?: readonly string[];
 };
 
 /** The data that the dynos of one process type lose when they stop. */
@@ -69,7 +71,7 @@ export function unkeptResources(app: App, all: readonly UnkeptDyno[]): readonly 
       paths,
       others,
       volume,
-      message: `${dyno} of "${app.name}" has data outside a volume, which is lost at its next deploy or restart: ${describe(first.unkept)}${apart}`,
+      message: `${dyno} of "${app.name}" has data outside a volume, ${describeFate(first)}${apart}`,
       command: `kith volumes:create ${volume} --from ${dyno} -a ${app.name}`,
     };
   });
@@ -184,6 +186,15 @@ export function isOvertaken({ volumes }: App, { links = [], createdAt }: Volume)
         other.createdAt > createdAt &&
         links.some((link) => other.links?.includes(link)),
     );
+}
+
+function describeFate({ unkept, moving = [] }: UnkeptDyno): string {
+  const moved = unkept.filter(({ folder, databases }) => databases.length === 0 && moving.includes(folder));
+  const lost = unkept.filter((data) => !moved.includes(data));
+  if (lost.length === 0)
+    return `which has no backup until its next deploy or restart moves it into one: ${describe(moved)}`;
+  const rest = moved.length === 0 ? '' : `. Only the files of ${describe(moved)} move into a volume then`;
+  return `which is lost at its next deploy or restart: ${describe(lost)}${rest}`;
 }
 
 function describe(unkept: readonly UnkeptData[]): string {

@@ -23,6 +23,7 @@ import { addAgainCommand } from '../../ledger/folders/add-again-command.ts';
 import { unkeptPaths } from '../../lib/reports/unkept-data.ts';
 import { visibleText } from '../../lib/text/visible-text.ts';
 import { unkeptDynos, unkeptName } from '../data/unkept.ts';
+import { withMoving } from '../../outcomes/declared-files.ts';
 
 /** Scripts and older clients read the app of every entry, so it is never null. */
 export const NO_APP: AppRef = { id: '', name: '' };
@@ -91,15 +92,18 @@ function inheritedCopies(survey: Survey, addon: Addon | null | undefined): reado
 }
 
 function unkeptOf({ view, peers }: Survey, apps: readonly App[]): readonly DataResource[] {
-  return unkeptDynos(peers).flatMap((dyno) => {
+  return withMoving(view, peers, unkeptDynos(peers)).flatMap((dyno) => {
     const app = apps.find(({ id }) => id === dyno.app);
     if (app === undefined) return [];
-    const lost: SurvivalAnswer = {
+    const name = unkeptName(dyno);
+    const answerFor = (path: string): SurvivalAnswer => ({
       verdict: 'no',
-      text: `outside a volume, lost when ${unkeptName(dyno)} restarts`,
-    };
+      text: dyno.moving?.includes(path)
+        ? `no backup yet, moves into a volume when ${name} restarts`
+        : `outside a volume, lost when ${name} restarts`,
+    });
     return dyno.unkept.flatMap(unkeptPaths).map((path): DataResource => ({
-      id: `${app.id}/${unkeptName(dyno)}${path}`,
+      id: `${app.id}/${name}${path}`,
       type: 'dyno',
       name: visibleText(path),
       app: appRef(app),
@@ -107,9 +111,9 @@ function unkeptOf({ view, peers }: Survey, apps: readonly App[]): readonly DataR
       last_backup: null,
       last_verified: null,
       test_failed_at: null,
-      dead_host: lost,
-      deletion: lost,
-      fire: lost,
+      dead_host: answerFor(path),
+      deletion: answerFor(path),
+      fire: answerFor(path),
     }));
   });
 }

@@ -1,5 +1,7 @@
 /* Which `VOLUME` paths of a pulled image get a volume. agent/data/volumes/unkept/declared-keeper.ts makes them. */
-import type { PeerId, ProcessType, VolumeId } from '../../ids.ts';
+import type { DynoFact } from '../../facts.ts';
+import type { AppId, PeerId, ProcessType, VolumeId } from '../../ids.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { quantityOf } from '../../ledger/apps/placement-rules.ts';
 import { grantedPaths } from '../../ledger/containers/privileges.ts';
@@ -61,6 +63,16 @@ export function mayKeepOn(view: Pick<View, 'apps'>, app: App, type: ProcessType,
     (app.pins.get(type)?.peer ?? peer) === peer &&
     mountedBy(view, app, type).every(({ volume }) => volume === null || writerOf(volume) === peer)
   );
+}
+
+/** By the host's latest facts, also if it is silent. */
+export function dynosOn({ facts }: PeerStatus, app: AppId, type: string): readonly DynoFact[] {
+  return (facts?.dynos ?? []).filter((each) => each.app === app && each.type === type);
+}
+
+/** Whether the dyno has started from an image that declares the path. */
+export function hasFilesAt(app: App, { phase, release, type }: DynoFact, path: string): boolean {
+  return phase !== 'fetching' && declaredBy(app.releases.get(release), type).includes(path);
 }
 
 /** Compose's name for the path, unless another volume has it. */

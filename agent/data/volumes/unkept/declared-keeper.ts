@@ -9,10 +9,15 @@
  * 3. data-keeper.ts creates, mounts and fills the volumes, also after a crash. The mount replaces the waiting dyno.
  */
 import { randomBytes } from 'node:crypto';
-import { declaredBy, duePaths, mayKeepOn } from '../../../../src/dynos/containers/plan-declared.ts';
+import {
+  declaredBy,
+  duePaths,
+  dynosOn,
+  hasFilesAt,
+  mayKeepOn,
+} from '../../../../src/dynos/containers/plan-declared.ts';
 import type { WantedSlot } from '../../../../src/dynos/placement/types.ts';
 import { PlatformError } from '../../../../src/errors.ts';
-import type { DynoFact } from '../../../../src/facts.ts';
 import type { AppId, DynoId, ProcessType } from '../../../../src/ids.ts';
 import type { LocalPeer, PeerStatus } from '../../../../src/interfaces/local-peer.ts';
 import type { Logs } from '../../../../src/interfaces/logs.ts';
@@ -152,12 +157,9 @@ export class DeclaredKeeper {
   }
 
   #hasFiles(host: PeerStatus, kind: Kind, paths: readonly string[]): boolean {
-    const releases = this.#parts.localPeer.view().apps.get(kind.app)?.releases;
-    return dynosOn(host, kind).some(
-      ({ phase, release }) =>
-        phase !== 'fetching' &&
-        declaredBy(releases?.get(release), kind.type).some((path) => paths.includes(path)),
-    );
+    const app = this.#parts.localPeer.view().apps.get(kind.app);
+    if (app === undefined) return false;
+    return dynosOn(host, app.id, kind.type).some((dyno) => paths.some((path) => hasFilesAt(app, dyno, path)));
   }
 
   #servesElsewhere(kind: Kind): boolean {
@@ -165,12 +167,8 @@ export class DeclaredKeeper {
     return localPeer
       .peers()
       .filter(({ peer, verdict }) => peer !== localPeer.self && verdict === 'alive')
-      .some((host) => dynosOn(host, kind).some(({ phase }) => phase === 'up'));
+      .some((host) => dynosOn(host, kind.app, kind.type).some(({ phase }) => phase === 'up'));
   }
-}
-
-function dynosOn({ facts }: PeerStatus, { app, type }: Kind): readonly DynoFact[] {
-  return (facts?.dynos ?? []).filter((each) => each.app === app && each.type === type);
 }
 
 function awaitsHost({ facts }: PeerStatus, paths: readonly string[]): PlatformError {
