@@ -5,11 +5,12 @@ import {
   readdirSync,
   readFileSync,
   symlinkSync,
+  truncateSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { DataKeeper } from '../../../agent/data/volumes/unkept/data-keeper.ts';
 import { keepOrderProblems, KeepOrders } from '../../../agent/data/volumes/unkept/keep-orders.ts';
 import { VolumeFolders } from '../../../agent/data/volumes/volume-folders.ts';
@@ -21,6 +22,7 @@ import { volumesOf } from '../../../src/dynos/placement/slot-volumes.ts';
 import { sortUnkept } from '../../../src/data/volumes/sort-unkept.ts';
 import type { DynoId, VolumeId } from '../../../src/ids.ts';
 import type { LeftFiles } from '../../../src/interfaces/runtime.ts';
+import { NoRoom } from '../../../src/lib/limits/no-room.ts';
 import type { FileScan } from '../../../src/lib/reports/unkept-data.ts';
 import { A, AT_A, REF, testDir, VOLUME, volumeLedger } from './volume-stage.ts';
 
@@ -133,6 +135,7 @@ describe("keeping a dyno's files", () => {
     await folders.take(VOLUME, AT_A.copy, true);
     const data = { folder: '/app', databases: ['a.db'], isWhole: false };
     const part = { volume: VOLUME, copy: AT_A.copy, path: '/app/.volumes/data', data };
+    const logged: string[] = [];
     /** As after a start of the agent. */
     const keeper = async (left: LeftFiles | null, bytes = 1_024) =>
       new DataKeeper({
@@ -140,6 +143,7 @@ describe("keeping a dyno's files", () => {
         folders,
         orders: await KeepOrders.open(dir, () => {}),
         runtime: { leftFiles: async () => left },
+        logs: { append: ({ text }) => void logged.push(text) },
         isRunning: () => true,
         bytesAt: () => bytes,
         localPeer: {
@@ -157,6 +161,7 @@ describe("keeping a dyno's files", () => {
       ledger,
       order,
       keeper,
+      logged,
       left: leftProcessFiles(files),
       live: folders.path(VOLUME, AT_A.copy),
     };
@@ -219,6 +224,21 @@ describe("keeping a dyno's files", () => {
     const { dir, order, keeper } = await stage();
     await expect((await keeper(null, 2 ** 60)).accept(order)).rejects.toThrow('has room for');
     expect(await sparedDynos(dir)).toEqual(new Set());
+  });
+
+  test('names the room that the files need, and does not fill the disk again', async () => {
+    const { dir, order, keeper, left, files, logged } = await stage();
+    await (await keeper(null)).accept(order);
+    truncateSync(join(files.app, 'a.db'), 2 ** 43);
+    const noSpace = Object.assign(new Error('No space left on device'), { code: 'ENOSPC' });
+    const read = vi.fn(left).mockRejectedValueOnce(noSpace);
+    const full = await keeper(read);
+    await expect(full.release(DYNO)).rejects.toThrow(NoRoom);
+    read.mockClear();
+    await expect(full.release(DYNO)).rejects.toThrow(NoRoom);
+    expect(read).not.toHaveBeenCalled();
+    expect(logged).toEqual([expect.stringMatching(/it needs 8388\d{3} MiB.*Free some space/)]);
+    expect(await sparedDynos(dir)).toEqual(new Set([DYNO]));
   });
 
   test('copies names with a backslash, and names a database that has vanished', async () => {

@@ -18,7 +18,7 @@ export async function copyOut(
   dir: string,
 ): Promise<readonly string[]> {
   const { folder, isWhole } = data;
-  const inner = mounts.filter((path) => isWhole && path !== folder && isWithin(folder, path));
+  const inner = innerMounts(data, mounts);
   // Without the first, tar leaves at the end marker, and cuts off the Engine's response before it has ended.
   const options = ['--ignore-zeros', '--anchored', '--no-wildcards'].concat(
     inner.map((path) => `--exclude=./${relative(folder, path)}`),
@@ -32,6 +32,10 @@ export async function copyOut(
     }
   }
   return missing;
+}
+
+export function innerMounts({ folder, isWhole }: UnkeptData, mounts: readonly string[]): readonly string[] {
+  return mounts.filter((path) => isWhole && path !== folder && isWithin(folder, path));
 }
 
 /** Programs such as PostgreSQL check their folder, and SQLite creates files beside a database. */

@@ -13,6 +13,7 @@ import { DamagedContainer } from '../../../../src/dynos/containers/damaged-conta
 import { messageOf, PlatformError } from '../../../../src/errors.ts';
 import type { AppId, DynoId, VolumeId } from '../../../../src/ids.ts';
 import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
+import type { Logs } from '../../../../src/interfaces/logs.ts';
 import type { LeftFiles, Runtime } from '../../../../src/interfaces/runtime.ts';
 import type { KeepOrder, KeepPart } from '../../../../src/interfaces/unkept-files.ts';
 import type { Volume } from '../../../../src/ledger/volumes/volume-types.ts';
@@ -35,6 +36,7 @@ export type DataKeeperParts = {
   readonly runtime: Pick<Runtime, 'leftFiles'>;
   readonly folders: VolumeFolders;
   readonly orders: KeepOrders;
+  readonly logs: Pick<Logs, 'append'>;
   readonly closing: AbortSignal;
   /** Whether the dyno is still meant to run. */
   readonly isRunning: (dyno: DynoId) => boolean;
