@@ -8,7 +8,6 @@ import type {
   PlannedSwitch,
 } from '../../../src/api/inventory/inventory-types.ts';
 import { inventoryOf, NO_APP, wholeInventory } from '../../../src/api/inventory/inventory.ts';
-import { planSpread, volumesToMeasure } from '../../../src/data/protection/plan-spread.ts';
 import type { Scene } from '../../../src/api/survival/app-losses.ts';
 import { sceneOf } from '../../../src/api/survival/host-losses.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -29,6 +28,7 @@ export const inventoryRoutes = [
 ];
 
 export async function spreadOf(request: ApiRequest): Promise<readonly PlannedSwitch[]> {
+  const { planSpread, volumesToMeasure } = await import('../../../src/data/protection/plan-spread.ts');
   const seen = scene(request);
   return planSpread(seen, await request.api.dataSizes.of(volumesToMeasure(seen)));
 }

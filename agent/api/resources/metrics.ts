@@ -11,7 +11,6 @@ import { peerRef } from '../../../src/api/peer-names.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { EXPOSITION_TYPE } from '../../../src/monitoring/metrics/exposition.ts';
 import type { Samples } from '../../../src/monitoring/metrics/history.ts';
-import { prometheusText } from '../../../src/monitoring/metrics/prometheus.ts';
 import { appSeries, hostSeries } from '../../../src/monitoring/metrics/series.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -42,6 +41,7 @@ export const metricsRoutes = [
 ];
 
 async function scrape(request: ApiRequest): Promise<null> {
+  const { prometheusText } = await import('../../../src/monitoring/metrics/prometheus.ts');
   const { api, caller, response } = request;
   const readings = await api.metrics.readings();
   const view = request.view();
