@@ -219,3 +219,29 @@ test('without a volume, a failed update never replaces the old image, and is dis
     .toMatch(/plain\W+was undone/);
   expect((await ash.request('plain', '/')).body).toBe('good\n');
 });
+
+test('an automatic update that never comes up stays beside a database outside Kith', LONG, async () => {
+  const wiki = ['-a', 'wiki'];
+  const current = (): Promise<{ version: number }> => ash.call('/apps/wiki/releases/current');
+  await ash.kith(['apps:create', 'wiki', '--no-remote']);
+  await ash.kith(['config:set', 'STORE=postgres://nas.invalid/wiki', ...wiki]);
+  await ash.kith(['volumes:create', 'data', ...wiki]);
+  await ash.kith(['volumes:mount', 'data', 'web:/data', ...wiki]);
+  await ash.kith(['deploy', await publish('one', 'wiki'), ...wiki]);
+  await expect.poll(current, LONG).toMatchObject({ outcome: { state: 'live' } });
+  const before = await current();
+  await registry.push('wiki', {
+    config: { Cmd: ['sh', '-c', 'echo >/data/migrated; exit 1'], ExposedPorts: { '80/tcp': {} } },
+  });
+  await ash.kith(['images:auto-update', 'on', ...wiki]);
+  const logs = (): Promise<string> => ash.kith(['logs', '-n', '200', ...wiki]);
+  await expect
+    .poll(logs, { timeout: 240_000, interval: 3_000 })
+    .toMatch(/the automatic update.*never came up/);
+  const hint = /Keeping the automatic update.*STORE names a database.*kith rollback (\w+) -a wiki/;
+  expect(await logs()).toMatch(hint);
+  expect(await current()).toMatchObject({ version: before.version + 1 });
+  expect(await ash.kith(['run', '--type', 'web', ...wiki, 'ls', '/data'])).toContain('migrated');
+  await ash.kith(['rollback', hint.exec(await logs())?.[1] ?? '', ...wiki, '--confirm', 'wiki']);
+  await answers(ash, 'wiki', /one has one\n/);
+});
