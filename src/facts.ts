@@ -1,4 +1,4 @@
-import type { AppId, BlobId, DynoId, PeerId, ProcessType, ReleaseId, SlotKey } from './ids.ts';
+import type { AppId, BlobId, DynoId, PeerId, ProcessType, ReleaseId, SlotKey, VolumeId } from './ids.ts';
 import type { Hlc } from './ledger/hlc.ts';
 import type { NapFact } from './lib/reports/nap.ts';
 import type { ReplicaFact, ServerTrouble } from './lib/reports/replica.ts';
@@ -73,6 +73,8 @@ export type OneOffFact = {
   readonly since: number;
   /** Set on the run of a scheduled job. A copy of its volumes waits for it, instead of failing. */
   readonly isJob?: true;
+  /** The volumes that it mounts. Agents before format 24 do not report them. */
+  readonly volumes?: readonly VolumeId[];
 };
 
 /** A one-off dyno that a peer accepted, under the id given in the request that created it. */

@@ -1,11 +1,13 @@
 // @module-tag bubblewrap
 // @module-tag python
+// @module-tag restic
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { DynoResource } from '../../src/api/dynos/dyno.ts';
 import type { JobResource } from '../../src/api/dynos/job.ts';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
+import type { BackupResource } from '../../src/api/data/backup.ts';
 import type { VolumeBackupResource } from '../../src/api/data/volume-backup.ts';
 import type { VolumeResource } from '../../src/api/data/volume.ts';
 import { eventually } from '../helpers/eventually.ts';
@@ -331,5 +333,35 @@ test(
     await ash.kith(['ps:exec', ...on, '--', 'touch', '/app/data/go']);
     await moved;
     expect(await ash.kith(['run', ...on, 'cat', 'data/report'])).toContain('report');
+  },
+);
+
+test(
+  "restic backs up beside a user's command, and a scheduled archive follows when the command has ended",
+  { timeout: TEST_MS },
+  async () => {
+    const on = ['-a', 'shell'];
+    await ash.kith(['apps:create', 'shell', '--no-remote', '--buildpack', 'procfile']);
+    await ash.kith(['volumes:create', 'data', '--peer', 'birch', ...on]);
+    await ash.kith(['volumes:mount', 'data', 'web:/app/data', ...on]);
+    await deploy(ash, 'shell', writeCounter('shell'));
+    const { stdout, stderr } = await ash.tryKith(['run:detached', ...on, 'sleep', '1000']);
+    const [dyno = ''] = /run\.\d+/.exec(stdout + stderr) ?? [];
+    const later = `0 ${(new Date().getUTCHours() + 12) % 24} * * *`;
+    /** @returns a function that lists the schedule's runs, newest first */
+    const schedule = async (engine: string, to: string) => {
+      const flags = ['--engine', engine, '--to', to, '--at', later, '--time-zone', 'UTC'];
+      const { id } = await ash.json<{ id: string }>(['backups:schedule', 'volume', 'data', ...flags, ...on]);
+      return async () =>
+        (await ash.call<readonly BackupResource[]>('/kith/backups')).filter((run) => run.schedule === id);
+    };
+    const soon = { timeout: 2 * WAIT_MS, interval: 500 };
+    await expect.poll(await schedule('restic', 'ash'), soon).toMatchObject([{ error: null }]);
+    const archives = await schedule('archive', 'cedar');
+    const refused = { error: expect.stringContaining(`the one-off dyno ${dyno} is using it`) };
+    await expect.poll(archives, soon).toMatchObject([refused]);
+    expect(await ash.dynos('shell')).toContainEqual(expect.objectContaining({ name: dyno, state: 'up' }));
+    await ash.kith(['ps:stop', dyno, ...on]);
+    await expect.poll(archives, soon).toMatchObject([{ error: null }, refused]);
   },
 );

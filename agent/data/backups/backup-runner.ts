@@ -2,12 +2,12 @@ import { mustFindApp } from '../../../src/api/app.ts';
 import { exportsKeys, mustKeepKeysSafe } from '../../../src/data/backups/keep-keys-safe.ts';
 import { mustFindVolume } from '../../../src/api/data/volume.ts';
 import { ATTEMPTS_MAX, nextBackup } from '../../../src/data/backups/next-backup.ts';
-import { awaitedData, unreachableData } from '../../../src/data/backups/obstacles.ts';
+import { awaitedData, unreachableData, volumesUnderCommands } from '../../../src/data/backups/obstacles.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import type { OpId } from '../../../src/ids.ts';
 import { BACKUP_ERROR_LENGTH_MAX } from '../../../src/ledger/backups/backup-bodies.ts';
 import { backupRunsOf } from '../../../src/ledger/backups/backup-duties.ts';
-import type { BackupSchedule } from '../../../src/ledger/backups/backup-types.ts';
+import type { BackupFile, BackupSchedule } from '../../../src/ledger/backups/backup-types.ts';
 import { isSamePlace } from '../../../src/ledger/backups/describe-backup.ts';
 import { isPointSchedule, pointSchedules } from '../../../src/ledger/backups/point-schedules.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
@@ -21,7 +21,7 @@ import type { MadeBackup } from './make-backup.ts';
 import { type BackupParts, POSTGRESQL_SERVICE, isAnyHostOff, isPeerAlive, mustBeWritable } from './parts.ts';
 import { makeSnapshot } from './restic/make-snapshot.ts';
 import type { Repository } from './restic/repository-files.ts';
-import { repositoryOf } from './restic/restic-hosts.ts';
+import { repositoryOf, resticReader } from './restic/restic-hosts.ts';
 import { type BackupJob, RunningBackups } from './running-backups.ts';
 import { TargetChecks } from './target-checks.ts';
 import { mustFitArchive, mustLeaveRoom } from './target-room.ts';
@@ -111,6 +111,19 @@ export class BackupRunner {
     return app !== undefined && mayBeMigrating(localPeer.view(), app, localPeer.peers(), Date.now());
   }
 
+  /**
+   * Whether a retry must wait for a user's command on a volume that needs packing. The command may run for a day, and
+   * would use up all retries. A backup of the cluster waits only once it has saved everything else.
+   * @param file the result of the last attempt
+   */
+  async #awaitsCommand({ schedule, repository }: Order, file: BackupFile | null): Promise<boolean> {
+    if (schedule.subject.type === 'cluster' && file === null) return false;
+    const { localPeer } = this.#parts;
+    for (const owned of volumesUnderCommands(localPeer.view(), localPeer.peers(), schedule))
+      if (repository === null || (await resticReader(this.#parts, owned, schedule)) === null) return true;
+    return false;
+  }
+
   async #run(order: Order): Promise<OpId | null> {
     const { schedule, isManual, point, repository, job } = order;
     const parts = this.#parts;
@@ -120,6 +133,7 @@ export class BackupRunner {
     const [last] = backupRunsOf(localPeer.view(), id);
     const step = isManual ? 'due' : nextBackup(schedule, last, at);
     if (step === 'wait' || this.#wouldInterruptStart(order)) return null;
+    if (step === 'retry' && (await this.#awaitsCommand(order, last?.file ?? null))) return null;
     using _ = parts.resticWorkspace.claim(repository?.name);
     const isTemporary = endsWithApp(localPeer.view(), schedule, isManual || point !== undefined);
     const noTarget = await this.#targets.whyNot(target, subject.type === 'cluster' ? null : repository);
@@ -152,10 +166,11 @@ export class BackupRunner {
       noTarget === null || file === null ? [] : [noTarget, `The backup is kept on "${parts.name}" instead`];
     const error = [...detour, ...faults].join('. ').slice(0, BACKUP_ERROR_LENGTH_MAX) || null;
     const earlier = step === 'retry' ? (last?.attempts ?? 0) : 0;
+    const isBlocked = !isManual && error !== null && (await this.#awaitsCommand(order, file));
     const medium = file?.name == null ? null : await folderMedium(parts, target);
     const outcome = {
       schedule: id,
-      attempts: isHindered ? 0 : earlier + 1,
+      attempts: isHindered || isBlocked ? 0 : earlier + 1,
       peer: localPeer.self,
       at,
       file,

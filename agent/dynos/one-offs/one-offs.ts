@@ -511,7 +511,7 @@ export class OneOffs implements Disposable {
   }
 
   #publish(): void {
-    const running = [...this.#running.values()].map(({ fact }) => fact);
+    const running = [...this.#running.values()].map(({ fact }) => this.volumeUsers.withVolumes(fact));
     this.#parts.publish(running, this.#took.list());
   }
 

@@ -55,6 +55,12 @@ export class VolumeUsers {
     if (this.#users.delete(dyno)) this.#parts.onUnmounted();
   }
 
+  /** Adds the dyno's volumes, so that a backup on any host can wait for it. */
+  withVolumes(fact: OneOffFact): OneOffFact {
+    const volumes = this.#users.get(fact.dyno)?.volumes ?? [];
+    return volumes.length === 0 ? fact : { ...fact, volumes };
+  }
+
   /** A dyno of that kind with the volume, or null. */
   find(volume: VolumeId, kind: UserKind): OneOffFact | null {
     const counts = (fact: OneOffFact): boolean =>

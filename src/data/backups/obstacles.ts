@@ -9,6 +9,8 @@ import { writerOf } from '../../ledger/volumes/holders.ts';
 import { variantsOf } from '../../ledger/releases/variants.ts';
 import { onTodaysStack } from '../../ledger/releases/slug-stack.ts';
 import { AWAITED_TEXT, isAwaited } from '../../ledger/volumes/awaited-volumes.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import { endsByItself } from '../../ledger/jobs/ends-by-itself.ts';
 import { isSpared } from '../../ledger/backups/spared-targets.ts';
 
 export type AppVolume = { readonly app: App; readonly volume: Volume };
@@ -29,6 +31,18 @@ export function volumesOfSchedule(
       ? isAmong(each, [subject])
       : subject.type === 'cluster' && !isAmong(each, without),
   );
+}
+
+/** Those of a schedule's volumes that a user's command, such as `kith run bash`, keeps from being packed. */
+export function volumesUnderCommands(
+  view: View,
+  peers: readonly PeerStatus[],
+  schedule: BackupSchedule,
+): readonly AppVolume[] {
+  const used = peers
+    .flatMap(({ verdict, facts }) => (verdict === 'alive' ? (facts?.oneOffs ?? []) : []))
+    .flatMap((oneOff) => (endsByItself(oneOff) ? [] : (oneOff.volumes ?? [])));
+  return volumesOfSchedule(view, schedule).filter(({ volume }) => used.includes(volume.id));
 }
 
 export function isAmong({ app, volume }: AppVolume, names: BackupSchedule['without'] = []): boolean {

@@ -82,6 +82,7 @@ const oneOff = z.object({
   phase: z.enum(['starting', 'up']),
   since: z.number(),
   isJob: z.literal(true).exactOptional(),
+  volumes: z.array(z.string().max(64)).max(10_000).exactOptional(),
 });
 const disk = z.object({
   freeMiB: z.number(),
