@@ -24,7 +24,6 @@ import type { Repository } from './restic/repository-files.ts';
 import { repositoryOf, resticReader } from './restic/restic-hosts.ts';
 import { type BackupJob, RunningBackups } from './running-backups.ts';
 import { TargetChecks } from './target-checks.ts';
-import { mustFitArchive, mustLeaveRoom } from './target-room.ts';
 import { mayBeMigrating } from '../../../src/peer/dynos/long-starts.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import { endsWithApp } from '../../../src/data/backups/review-backups.ts';
@@ -202,6 +201,7 @@ export class BackupRunner {
     const parts = this.#parts;
     const { target, subject } = schedule;
     const { makeBackup } = await import('./make-backup.ts');
+    const { mustFitArchive, mustLeaveRoom } = await import('./target-room.ts');
     job.signal.throwIfAborted();
     if (exportsKeys(schedule)) mustKeepKeysSafe(parts.localPeer.view(), schedule.passphrase);
     job.report(0, null);

@@ -7,7 +7,7 @@ import { coveringSchedules } from '../../../src/ledger/backups/cluster-cover.ts'
 import { FLOOR_MIB } from '../../../src/lib/limits/disk-need.ts';
 import { openStorage } from './open-storage.ts';
 import type { BackupParts } from './parts.ts';
-import { FULL_HINT, OFFICE_FULL_HINT } from '../../../src/data/backup-sites/quota.ts';
+import { mustFit } from './must-fit.ts';
 import { fitsNextBackup } from '../../../src/data/protection/room.ts';
 import { COMPRESSION_MAX, snapshotSize, usedOnVolumesDisk } from '../../../src/lib/limits/size-guesses.ts';
 import type { DiskFact } from '../../../src/facts.ts';
@@ -15,26 +15,10 @@ import { isPointSchedule } from '../../../src/ledger/backups/point-schedules.ts'
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { measuredBytes } from '../../lib/measured-bytes.ts';
 import { enforcesReserve, reserveMiB, USB_HINT } from '../../../src/lib/limits/disk-reserve.ts';
-import { isOfficeTarget } from '../../../src/ledger/backups/backup-sites.ts';
 import { DIRECT_CALLS } from './folder-helper/file-calls.ts';
 import { helperCalls } from './folder-helper/helper-calls.ts';
 
 const MIB = 1024 ** 2;
-
-export function mustFit(roomBytes: number | null, bytes: number, target: BackupTarget): void {
-  if (roomBytes === null || roomBytes >= bytes) return;
-  throw new PlatformError(
-    'disk_full',
-    `${target.type === 'site' ? `The backup site "${target.name}"` : 'The target'} has no space left: ${Math.floor(roomBytes / MIB)} MiB are available, and about ${Math.ceil(bytes / MIB)} MiB are needed`,
-    {
-      hint: isOfficeTarget(target)
-        ? OFFICE_FULL_HINT
-        : target.type === 'site'
-          ? FULL_HINT
-          : 'Free some space, or delete a backup that `kith backups` lists',
-    },
-  );
-}
 
 /** Throws `disk_full` before any dyno stops, if the next archive is unlikely to fit. */
 export async function mustFitArchive(

@@ -1,6 +1,6 @@
 import type { BackupTarget } from '../../../../src/ledger/backups/backup-types.ts';
 import type { BackupJob } from '../running-backups.ts';
-import { mustFit } from '../target-room.ts';
+import { mustFit } from '../must-fit.ts';
 import type { RepositoryFiles } from './repository-files.ts';
 
 /** What a backup leaves free, because a prune writes before it deletes. */
