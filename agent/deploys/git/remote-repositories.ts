@@ -89,7 +89,7 @@ export class RemoteRepositories implements Repositories {
         gone: signal,
         onOutcome: (outcome) => outcomes.push(outcome),
       },
-      { quarantine, updates: [{ old, new: commit, ref }] },
+      { quarantine, updates: [{ old, new: commit, ref }], isAtomic: true },
       (line) => lines.push(line),
     );
     const [outcome] = outcomes;

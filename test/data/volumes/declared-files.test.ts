@@ -15,7 +15,7 @@ const app = appId(1);
 const DATA = { folder: '/data', databases: [], isWhole: true };
 
 /** The only dyno runs on ash, and its image's VOLUME has no volume. */
-function stage({ format = FORMAT, verdict = 'alive', dyno = {} as Partial<DynoFact> } = {}) {
+function stage({ format = FORMAT, verdict = 'alive', dyno = {} } = {}) {
   const [ash, birch] = clusterWithApp(2) as [TestPeer, TestPeer];
   const origin = { image: 'notes:1', digest: 'sha256:1', commands: {}, volumes: ['/data'] };
   ash.run({

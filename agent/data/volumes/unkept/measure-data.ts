@@ -52,7 +52,7 @@ export async function measureLeft(
       if (tar === null) continue;
       try {
         for await (const entry of pipeline(tar, extract(), () => {})) {
-          const { name, size = 0 } = entry.header;
+          const { name, size } = entry.header;
           if (!inner.some((mount) => isWithin(mount, join(path, name)))) bytes += size;
           if (!data.isWhole || bytes > bytesMax) break;
           entry.resume();
