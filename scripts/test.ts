@@ -13,6 +13,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setup as buildKith } from '../test/cluster/bundle-agent.ts';
+import { fetchTheirNode } from '../test/cluster/old-agents.ts';
 import { isMet, NEED_NAMES, NEEDS } from '../test/helpers/needs.ts';
 import { tempDir } from '../test/helpers/temp-dir.ts';
 import { ROOT } from './lib/agent-process.ts';
@@ -39,7 +40,7 @@ import {
   startEngine,
   unmetNeeds,
 } from './test/set-up.ts';
-import { tierOf } from './test/tiers.ts';
+import { textOf, tierOf } from './test/tiers.ts';
 import { returnCaches, useEmptyHome, watchCgroups } from './test/traces.ts';
 
 /** The same as `npm run check`, but in one thread, because each thread would work out the same types again. */
@@ -187,6 +188,9 @@ async function runFiles(run: Run, files: readonly string[], tagFilters: readonly
   const name = projects.join(', ');
   const report = join(run.scratch, `${randomUUID()}.json`);
   const unmet = run.tier === 'quick' ? [] : await unmetNeeds(run.mayChangeHost);
+  // The browser's private network does not reach npm.
+  if (name === 'browser' && files.some((file) => textOf(file).includes('unpackAgent')))
+    await fetchTheirNode().catch((error: unknown) => outcomes.push(failed(String(error))));
   const isOk = await succeeds([
     ...(run.prefix ?? []),
     // The simulator fills the time in which the other tests wait.

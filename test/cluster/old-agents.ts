@@ -28,7 +28,7 @@ export async function unpackAgent(version: number, to: string): Promise<string> 
   return to;
 }
 
-async function fetchTheirNode(): Promise<string> {
+export async function fetchTheirNode(): Promise<string> {
   const folder = join(ROOT, '.cache', THEIR_NODE);
   const node = join(folder, 'bin', 'node');
   if (existsSync(node)) return node;
