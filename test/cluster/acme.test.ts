@@ -11,6 +11,7 @@ import { Pebble } from '../network/certificates/pebble.ts';
 import { testAuthority } from '../helpers/certificates.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { filesWith } from '../helpers/files-with.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
 import { useCluster, WAIT_MS } from './cluster.ts';
 import type { Peer } from './peer.ts';
 import { serialShown } from './serial-shown.ts';
@@ -142,7 +143,8 @@ test('a wildcard domain fails immediately with a reason', LONG, async () => {
 
 test('an uploaded wildcard certificate serves until it is due, and then an automatic one', LONG, async () => {
   const host = 'www.example.org';
-  const [crt, key] = [join(cluster.dir, 'wild.crt'), join(cluster.dir, 'wild.key')];
+  await using dir = await tempDir();
+  const [crt, key] = [join(dir.path, 'wild.crt'), join(dir.path, 'wild.key')];
   /** Writes a certificate that lasts 90 days. @returns its serial number */
   const write = async (ageDays: number): Promise<string> => {
     const from = Date.now() - ageDays * DAY_MS;

@@ -61,7 +61,7 @@ test('Stop pauses the jobs until Start, and scaling says that it does not', SLOW
   await send('stop');
   expect(await job()).toMatchObject({
     paused: true,
-    problem: expect.stringContaining('the app was stopped'),
+    problem: expect.stringContaining('click Start'),
   });
   expect(await refusal('ps:scale', 'report=1')).toContain('kith schedule:resume -a blog');
   expect((await ash.tryKith(['doctor', '--json'])).stdout).toContain('jobs_left_paused');
