@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import { withoutDeclared } from '../../../agent/api/resources/declared-fates.ts';
 import type { DynoFate } from '../../../src/api/data/ended-data.ts';
 import { mustStrandNoFiles } from '../../../src/outcomes/declared-files.ts';
-import type { DynoFact } from '../../../src/facts.ts';
 import type { DynoId } from '../../../src/ids.ts';
 import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
 import { FORMAT, FORMAT_WITH_SAFE_DEFAULTS } from '../../../src/ledger/format.ts';
@@ -35,7 +34,7 @@ function stage({ format = FORMAT, verdict = 'alive', dyno = {} } = {}) {
     ...dyno,
   };
   const peers = [
-    { peer: ash.id, verdict, facts: peerFacts('ash', { format: FORMAT, dynos: [fact as DynoFact] }) },
+    { peer: ash.id, verdict, facts: peerFacts('ash', { format: FORMAT, dynos: [fact as never] }) },
     { peer: birch.id, verdict: 'alive', facts: peerFacts('birch', { format }) },
   ] as PeerStatus[];
   return {
