@@ -276,7 +276,7 @@ test('names a published port that skips a login, whether the port or the login c
   });
 });
 
-test("finds the ways past a login through the host's network, a VPN's port and a path", async () => {
+test("finds the ways past a login through the host's network and a VPN's port", async () => {
   await using api = await startApi();
   const { admin } = await stage(api);
   const found = () =>
@@ -291,10 +291,17 @@ test("finds the ways past a login through the host's network, a VPN's port and a
   await grant({ kind: 'network_of', app: await api.deployedApp('vpn'), type: 'worker' });
   for (const inside of [8080, 6881])
     await api.call('POST', '/kith/apps/vpn/published-ports', { type: 'worker', port: inside + 1, inside });
-  await set(admin, 'shop', { allow: 'home' });
-  await set(admin, 'blog', { 'path:/shop': 'shop' });
-  expect(found()).toEqual([
-    expect.stringMatching(/^warning.*8081\/tcp of "vpn"/),
-    expect.stringMatching(/^info.*path:\/shop/),
-  ]);
+  expect(found()).toEqual([expect.stringMatching(/^warning.*8081\/tcp of "vpn"/)]);
+});
+
+test('names the paths that the login and the allowed networks also guard', async () => {
+  await using api = await startApi();
+  const { admin } = await stage(api);
+  const rules = { 'basic-auth:ada': 'a', 'path:/shop': 'shop' };
+  expect((await set(admin, 'blog', rules)).body).toMatchObject({
+    notes: [expect.stringContaining('path:/shop asks for the login')],
+  });
+  expect((await set(admin, 'blog', { exempt: '/shop', allow: 'home' })).body).toMatchObject({
+    notes: [expect.stringContaining('path:/shop answers only the allowed networks')],
+  });
 });

@@ -10,6 +10,8 @@ import { NO_TIMEOUT } from '../../ledger/traffic/image-timeouts.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import type { WayInResource } from '../ways/way-resources.ts';
 import { idleRules } from '../idle-settings.ts';
+import { hasLogin } from '../../ledger/traffic/openings.ts';
+import { isBelow } from '../../network/routing/gate/paths.ts';
 
 export type RoutingResource = {
   /** The rules that are set, as `PATCH` takes them. Passwords are hidden. */
@@ -53,7 +55,7 @@ export function routingResource(
     from: liveApps(view).flatMap(({ name, routing }) =>
       [...routing].filter((rule) => appOfRule(...rule) === app.id).map(([key]) => ({ app: name, key })),
     ),
-    notes: notesOf(app),
+    notes: [...notesOf(app), ...pathNotes(view, app)],
   };
 }
 
@@ -79,4 +81,20 @@ function notesOf(app: App): readonly string[] {
       ? ['The router turned keepalive off, because the app sent bytes after the end of a response']
       : []),
   ];
+}
+
+/** The paths that lead to a more open app than this one. */
+function* pathNotes(view: View, { name, routing }: App): Generator<string> {
+  const server = appOfRule('forward-auth', routing.get('forward-auth') ?? '');
+  const exempt = routing.get('exempt')?.split(',') ?? [];
+  for (const [key, value] of routing) {
+    const other = key.startsWith('path:') ? view.apps.get(value as App['id']) : undefined;
+    if (other?.destroyed !== false) continue;
+    const prefix = key.slice(key.indexOf('/'));
+    const isFree = other.id === server || exempt.some((each) => isBelow(prefix, each));
+    if (hasLogin(routing) && !hasLogin(other.routing) && !isFree)
+      yield `${key} asks for the login of "${name}". If it must not, add ${prefix} to the rule exempt`;
+    if (routing.has('allow') && !other.routing.has('allow'))
+      yield `${key} answers only the allowed networks of "${name}"`;
+  }
 }

@@ -22,8 +22,6 @@ export function describeWay(app: App, way: Way, nameOf: NameOf): string {
       return `Dynos of ${nameOf(way.other)} share the network of web`;
     case 'service_names':
       return `Dynos of the group "${way.group}" can connect by service name`;
-    case 'path':
-      return `The rules of ${nameOf(way.other)} apply to ${way.key}`;
     case 'exempt':
       return `Visitors can request ${way.paths}`;
     case 'volume':

@@ -7,7 +7,6 @@ import { servedClaims } from '../../ledger/published-ports/port-claims.ts';
 import type { PublishedPort } from '../../ledger/published-ports/published-types.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import { hasLogin } from '../../ledger/traffic/openings.ts';
-import { appOfRule } from '../../ledger/traffic/routing-rules.ts';
 import { otherPorts } from '../../ledger/traffic/web-ports-of.ts';
 import type { View } from '../../ledger/view.ts';
 
@@ -20,7 +19,6 @@ export type NetworkWay = { readonly skips: Guard | null } & (
   | { readonly tag: 'process_dynos'; readonly hosts: readonly string[] }
   | { readonly tag: 'shared_network'; readonly other: App }
   | { readonly tag: 'service_names'; readonly group: string }
-  | { readonly tag: 'path'; readonly key: string; readonly other: App }
   | { readonly tag: 'exempt'; readonly paths: string }
 );
 
@@ -43,7 +41,7 @@ export function networkWays(view: View, app: App, peers: readonly PeerStatus[]):
   const { routing, group } = app;
   const skips = guardOf(app, otherPorts(routing));
   const neighbours = neighboursOf(view, app);
-  const ways = [...publishedWays(view, app, neighbours), ...pathWays(view, app)];
+  const ways = [...publishedWays(view, app, neighbours)];
   for (const type of app.ports.keys())
     ways.push({ tag: 'internal_port', type, skips: type === WEB ? skips : null });
   for (const [type, container] of app.containers) {
@@ -111,19 +109,6 @@ function mayCoverMainPort(app: App, first: number, last: number): boolean {
   const main = app.containers.get(WEB)?.settings.port;
   if (main !== undefined) return main >= first && main <= last;
   return currentSlug(app)?.format === 'image' && last >= WEB_PORT_MIN;
-}
-
-/** On such a path, the other app's rules replace this app's. */
-function pathWays(view: View, { routing }: App): readonly NetworkWay[] {
-  return [...routing].flatMap(([key, value]): NetworkWay[] => {
-    const id = key.startsWith('path:') ? appOfRule(key, value) : null;
-    const other = id === null ? undefined : view.apps.get(id);
-    if (other?.destroyed !== false) return [];
-    if (hasLogin(routing) && !hasLogin(other.routing)) return [{ tag: 'path', key, other, skips: 'login' }];
-    return routing.has('allow') && !other.routing.has('allow')
-      ? [{ tag: 'path', key, other, skips: 'allow' }]
-      : [];
-  });
 }
 
 function processHosts({ id }: App, peers: readonly PeerStatus[]): readonly string[] {

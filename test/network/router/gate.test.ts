@@ -363,6 +363,70 @@ test("a path goes to another app, under that app's rules", async () => {
   expect((await get({ path: '/api' })).status).toBe(403);
 });
 
+test("a path keeps its domain's allowed networks and login, in every protocol and spelling", async () => {
+  const path = { 'path:/api': OTHER };
+  const statuses = async (): Promise<number[]> => {
+    const session = connectHttp2(`http://127.0.0.1:${near.handle.httpPort}`);
+    const [headers] = await once(session.request({ ':authority': HOST, ':path': '/api' }), 'response');
+    session.destroy();
+    const replies = await Promise.all([
+      get({ path: '/api', headers: { connection: 'upgrade', upgrade: 'websocket' } }),
+      ...['/api', '/api/x?y', '/%61pi', '//api', '/api/hook/../x', '/api/hook/%2e%2e/x'].map((each) =>
+        get({ path: each }),
+      ),
+    ]);
+    return [...new Set([Number(headers[':status']), ...replies.map(({ status }) => status)])];
+  };
+  await setRules({ ...path, allow: '10.0.0.0/8', exempt: '/api' }, { allow: 'home' });
+  expect(await statuses()).toEqual([403]);
+  const ada = { ...path, 'basic-auth:ada': await hashPassword(Buffer.from('a')) };
+  await setRules({ ...ada, exempt: '/api/hook' }, { keepalive: 'all' });
+  expect(await statuses()).toEqual([401]);
+  const seen = await seenBy({ path: '/api', headers: basic('ada:a') });
+  expect([seen.by, seen.headers['remote-user'], seen.headers.authorization]).toEqual([
+    'other',
+    'ada',
+    undefined,
+  ]);
+  const hook = await seenBy({
+    path: '/api/hook',
+    method: 'POST',
+    body: 'x',
+    headers: { 'remote-user': 'root' },
+  });
+  expect([hook.by, hook.headers['remote-user'], hook.headers.connection]).toEqual([
+    'other',
+    undefined,
+    'close',
+  ]);
+});
+
+test("a path's own login replaces its domain's, and does not get that password", async () => {
+  const hash = await hashPassword(Buffer.from('a'));
+  const ada = { 'path:/api': OTHER, 'basic-auth:ada': hash, exempt: '/api' };
+  await setRules(ada, { 'basic-auth:bob': hash, exempt: '/api/open' });
+  expect((await get({ path: '/api', headers: basic('ada:a') })).status).toBe(401);
+  expect((await seenBy({ path: '/api', headers: basic('bob:a') })).by).toBe('other');
+  const passed = async (login: string): Promise<boolean> =>
+    'authorization' in (await seenBy({ path: '/api/open', headers: basic(login) })).headers;
+  expect([await passed('ada:a'), await passed('robot:a')]).toEqual([false, true]);
+});
+
+test('forward auth guards a path, unless the path leads to the auth server', async () => {
+  const rules = { 'path:/sso': OTHER };
+  for (const server of [`${OTHER}/forward-auth`, `http://${HOST}:81/sso/forward-auth`]) {
+    await setRules({ ...rules, 'forward-auth': server });
+    expect((await seenBy({ path: '/sso/login' })).by).toBe('other');
+  }
+  const url = `http://127.0.0.1:${other.port}/forward-auth`;
+  await setRules({ ...rules, 'forward-auth': url }, {}, { allowedNetworks: ['127.0.0.0/8'] });
+  expect((await get({ path: '/sso' })).status).toBe(302);
+  expect(await seenBy({ path: '/sso', headers: { cookie: 'session=ada' } })).toMatchObject({
+    by: 'other',
+    headers: { 'remote-user': 'ada' },
+  });
+});
+
 test("the far router follows the app's timeouts, and refuses a near router that skipped the rules", async () => {
   const members = [near.peer, far.peer];
   const local = target({ port: dyno.port, peer: far.peer });

@@ -16,6 +16,8 @@ export class Keepalives {
   readonly #apps = new Map<DynoId, AppId | null>();
   /** Apps whose stop the route table does not show yet, with the dyno that caused it. */
   readonly #stopped = new Map<AppId, DynoId>();
+  /** The apps that serve a path of an app with a login. Found when first needed. */
+  #guardedPaths: ReadonlySet<AppId> | null = null;
 
   /** @param tell reports stray bytes to the agent, which may be away */
   constructor(routes: Pick<Routes, 'table'>, logs: Pick<LogWriter, 'write'>, tell: (app: AppId) => void) {
@@ -24,11 +26,12 @@ export class Keepalives {
     this.#tell = tell;
   }
 
-  ofApp({ app, policy }: RouteApp): Keepalive {
+  ofApp(route: RouteApp): Keepalive {
+    const { app, policy } = route;
     if (this.#stopped.size > 0 && this.#stopped.has(app)) return 'off';
     const wanted = policy?.keepalive ?? 'safe';
     // A server that ignores a request's body would run it as the next request, past the login.
-    return wanted === 'all' && (policy?.gate?.login ?? null) !== null ? 'safe' : wanted;
+    return wanted === 'all' && this.#isBehindLogin(route) ? 'safe' : wanted;
   }
 
   ofDyno(dyno: DynoId): Keepalive {
@@ -37,7 +40,8 @@ export class Keepalives {
   }
 
   hasLogin(dyno: DynoId): boolean {
-    return (this.#routeOf(dyno)?.policy?.gate?.login ?? null) !== null;
+    const route = this.#routeOf(dyno);
+    return route !== undefined && this.#isBehindLogin(route);
   }
 
   onStrayBytes(dyno: DynoId): void {
@@ -51,6 +55,7 @@ export class Keepalives {
 
   /** An agent that returns sends a table first, so it hears of the stops that it has missed. */
   follow({ apps, localDynos }: Pick<RouteTable, 'apps' | 'localDynos'>): void {
+    this.#guardedPaths = null;
     for (const [dyno, app] of this.#apps)
       if (app === null || !Object.hasOwn(localDynos, dyno)) this.#apps.delete(dyno);
     for (const [app, dyno] of this.#stopped) {
@@ -58,6 +63,17 @@ export class Keepalives {
       if (!isStored) this.#tell(app);
       if (isStored || !Object.hasOwn(localDynos, dyno)) this.#stopped.delete(app);
     }
+  }
+
+  #isBehindLogin({ app, policy }: RouteApp): boolean {
+    if ((policy?.gate?.login ?? null) !== null) return true;
+    this.#guardedPaths ??= new Set(
+      Object.values(this.#routes.table?.apps ?? {}).flatMap((each) => {
+        const { login = null, paths = [] } = each.policy?.gate ?? {};
+        return login === null ? [] : paths.map((path) => path.app);
+      }),
+    );
+    return this.#guardedPaths.has(app);
   }
 
   #routeOf(dyno: DynoId): RouteApp | undefined {

@@ -2,16 +2,18 @@
  * Decides who may come in, on the near router. In this order:
  *
  * 1. A private name refuses visitors from outside the home.
- * 2. The hostname's app may deny the address, redirect the domain, or give the path to another app.
- * 3. The app that serves the request checks the visitor's address, redirects to HTTPS, and then asks for its login.
+ * 2. The hostname's app may deny the address, redirect the domain, check its allowed networks, and redirect to HTTPS.
+ * 3. It may give the path to another app, which then checks the address too.
+ * 4. The app that serves the request asks for its login. If it has none, the hostname's app asks for its own.
  *
  * Requests for a public name of an app without such rules never get here.
  */
 import type { AppId } from '../../../../src/ids.ts';
+import type { Gate, Login } from '../../../../src/ledger/traffic/rule-types.ts';
 import { plainAddress } from '../../../../src/network/routing/client-of.ts';
 import { realAddress } from '../../../../src/network/routing/client-story.ts';
-import { appAtPath, domainRedirect } from '../../../../src/network/routing/gate/destination.ts';
-import { withIdentity } from '../../../../src/network/routing/gate/identity.ts';
+import { appAtPath, domainRedirect, loginApp } from '../../../../src/network/routing/gate/destination.ts';
+import { withIdentity, withoutPassword } from '../../../../src/network/routing/gate/identity.ts';
 import { isBelow } from '../../../../src/network/routing/gate/paths.ts';
 import { OUTSIDER, type Visitor } from '../../../../src/network/routing/gate/visitor.ts';
 import { httpsRedirect } from '../../../../src/network/routing/https-redirect.ts';
@@ -42,12 +44,42 @@ export function judge(arrival: Arrival, app: AppId): Verdict | Promise<Verdict> 
     const headers = headersOf({ Location: redirect.location, 'Cache-Control': 'no-cache' });
     return { tag: 'answer', app, why: 'redirect', answer: { status: redirect.status, headers, body: '' } };
   }
-  const other = appAtPath(gate, domain, head.target);
-  if (other === null) return admit(arrival, app, visitor);
+  const unlisted = refuseUnlisted(arrival, app, visitor);
+  if (unlisted !== null) return unlisted;
   if (goesToHttps(arrival, app)) return pass(app, head);
-  return table.apps[other] === undefined
-    ? denial(app, 404, "the path's app is gone")
-    : (refuseDenied(arrival, other) ?? admit(arrival, other, visitor));
+  const other = appAtPath(gate, domain, head.target);
+  return other === null ? askLogin(arrival, app, visitor) : judgePath(arrival, app, gate, other, visitor);
+}
+
+/** @param gate the rules of `app`, which has the hostname and gives this path to `other` */
+function judgePath(
+  arrival: Arrival,
+  app: AppId,
+  gate: Gate,
+  other: AppId,
+  visitor: Visitor,
+): Verdict | Promise<Verdict> {
+  const { table, head } = arrival;
+  const route = table.apps[other];
+  if (route === undefined) return denial(app, 404, "the path's app is gone");
+  const refusal = refuseDenied(arrival, other) ?? refuseUnlisted(arrival, other, visitor);
+  if (refusal !== null) return refusal;
+  if (goesToHttps(arrival, other)) return pass(other, head);
+  const own = route.policy?.gate?.login ?? null;
+  if (own !== null) {
+    // Basic auth checks the password and then removes it. Anything else would pass the domain's password on.
+    const isChecked = own.tag === 'basic' && !isExempt(own, head.target);
+    return askLogin(
+      isChecked ? arrival : { ...arrival, head: withoutPassword(head, gate.login) },
+      other,
+      visitor,
+    );
+  }
+  if (loginApp(table, app, gate) === other) return pass(other, head);
+  const toOther = (verdict: Verdict): Verdict =>
+    verdict.tag === 'pass' ? { ...verdict, app: other } : verdict;
+  const verdict = askLogin(arrival, app, visitor);
+  return verdict instanceof Promise ? verdict.then(toOther) : toOther(verdict);
 }
 
 /**
@@ -61,16 +93,24 @@ function refuseDenied({ core, table, client }: Arrival, app: AppId): Verdict | n
   return core.origins.denies(deny, address) ? denial(app, 403, `deny: ${address} is in the list`) : null;
 }
 
-function admit(arrival: Arrival, app: AppId, visitor: Visitor): Verdict | Promise<Verdict> {
-  const { core, table, head } = arrival;
+function refuseUnlisted({ core, table }: Arrival, app: AppId, visitor: Visitor): Verdict | null {
+  const allow = table.apps[app]?.policy?.gate?.allow ?? null;
+  return allow === null || core.origins.admits(allow, visitor)
+    ? null
+    : denial(app, 403, `allow: ${whyNotAllowed(core.origins, visitor)}`);
+}
+
+function isExempt({ exempt }: Login, target: string): boolean {
+  return exempt.some((prefix) => isBelow(target, prefix));
+}
+
+function askLogin(arrival: Arrival, app: AppId, visitor: Visitor): Verdict | Promise<Verdict> {
+  const { table, head } = arrival;
   const route = table.apps[app];
-  const { allow = null, login = null } = route?.policy?.gate ?? {};
-  if (allow !== null && !core.origins.admits(allow, visitor))
-    return denial(app, 403, `allow: ${whyNotAllowed(core.origins, visitor)}`);
-  if (route === undefined || login === null || goesToHttps(arrival, app)) return pass(app, head);
+  const login = route?.policy?.gate?.login ?? null;
+  if (route === undefined || login === null) return pass(app, head);
   const isOutpost = login.tag === 'forward' && isForOutpost(login, head.target);
-  if (!isOutpost && login.exempt.some((prefix) => isBelow(head.target, prefix)))
-    return pass(app, withIdentity(head, login, null));
+  if (!isOutpost && isExempt(login, head.target)) return pass(app, withIdentity(head, login, null));
   return login.tag === 'basic'
     ? checkBasicAuth(arrival, route, login)
     : checkForwardAuth(arrival, app, login, visitor);

@@ -73,12 +73,6 @@ function bypassProblem(app: App, way: NetworkWay): Problem | null {
         isMinor: true,
         step: "close the dynos' ports in the host's firewall, or use Docker",
       });
-    case 'path':
-      return problem('way_past_rules', {
-        ...found,
-        isMinor: true,
-        step: `give the other app the same rules: see \`kith routing -a ${way.other.name}\``,
-      });
     // These admit only the apps and paths that an operator has named.
     case 'shared_network':
     case 'service_names':

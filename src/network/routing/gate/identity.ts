@@ -41,3 +41,14 @@ export function withIdentity(
   }));
   return { ...head, headers: [...head.headers.filter(isKept), ...added] };
 }
+
+/** Removes the credentials of this login's users. A browser sends them to every path of the domain. */
+export function withoutPassword(head: RequestHead, login: Login | null): RequestHead {
+  if (login?.tag !== 'basic') return head;
+  const isKept = ({ key, value }: Header): boolean => {
+    if (key !== 'authorization' || !/^basic /i.test(value)) return true;
+    const sent = Buffer.from(value.slice('basic '.length), 'base64').toString('latin1');
+    return !login.users.some(({ name }) => sent.startsWith(`${name}:`));
+  };
+  return { ...head, headers: head.headers.filter(isKept) };
+}
