@@ -160,6 +160,8 @@ export type PeerFacts = {
   readonly docker?: DockerFact;
   /** The NVIDIA GPUs that containers can use. Absent if there are none. */
   readonly gpus?: number;
+  /** Its dynos are processes, whose `$PORT` other computers cannot reach. */
+  readonly closesPorts?: true;
   /** Why the runtime cannot start dynos now, e.g. because Docker is not responding. Absent while it can. */
   readonly runtimeDown?: string;
   /** The runtime has been down for too long, so this peer's dynos move to other peers. */

@@ -69,6 +69,10 @@ export async function openHostServices(
   const whyWaiting = await prepareStack(context, stacks);
   const runtimeLog = log.child({ component: 'runtime' });
   const networkHelper = parts.use(new NetworkHelper(dir.path));
+  const routerHost = await listenAddress(config.host);
+  // A host that names its home must learn that it lacks the right. An agent on loopback starts no helper unasked.
+  const closesPorts =
+    config.home != null || networkHelper.isInstalled || (networkHelper.canStart && !isLoopback(routerHost));
   let dockerFailure: unknown = null;
   const runtime = parts.use(
     whyWaiting !== null
@@ -84,8 +88,7 @@ export async function openHostServices(
           engineWaitMs: 0,
           folders: hostFolders.watch,
           startOver: () => context.startOver('stay'),
-          // A host that names its home shares its other networks with strangers.
-          ...(config.home != null && { closePorts: closeDynoPorts(networkHelper, context.chores) }),
+          ...(closesPorts && { closePorts: closeDynoPorts(networkHelper, context.chores) }),
           mendStack: async () =>
             (await import('./stacks/mend-stack.ts')).mendStack(context, stacks.base, blobs),
           onFallback: (cause) => {
@@ -107,7 +110,6 @@ export async function openHostServices(
   );
   const floating = openFloating(context, router, addressHolder);
   const localNames = parts.use(new LocalNames(context));
-  const routerHost = await listenAddress(config.host);
   const sharesNetwork = runtime.groups === undefined;
   const wantsShortcuts = !isLoopback(routerHost);
   const forwards = parts.use(

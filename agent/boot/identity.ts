@@ -29,8 +29,15 @@ export function describePeer(
 export function describeRuntime({
   kind,
   isolation,
-}: Runtime): Pick<PeerIdentity, 'runtime' | 'isolation' | 'stacks' | 'gpus'> {
+  closesPorts,
+}: Runtime): Pick<PeerIdentity, 'runtime' | 'isolation' | 'stacks' | 'gpus' | 'closesPorts'> {
   const stacks = kind === 'docker' ? STACKS.map(({ name }) => name).filter(isOwnStack) : [];
   const gpus = kind === 'docker' ? countGpus() : 0;
-  return { runtime: kind, isolation, stacks, ...(gpus > 0 && { gpus }) };
+  return {
+    runtime: kind,
+    isolation,
+    stacks,
+    ...(gpus > 0 && { gpus }),
+    ...(closesPorts === true && { closesPorts }),
+  };
 }

@@ -1,3 +1,4 @@
+import { hasPrivateEnding } from '../../src/ledger/https/private-names.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -17,13 +18,19 @@ export default defineCommand({
     screen.line(
       `Point the DNS record for ${domain.hostname} to a host, or to your floating address if you have one.`,
     );
+    const isLocal = hasPrivateEnding(domain.hostname);
     // The domain has been added, and not everyone who may add one can list sites.
     const sites = await api.get('/kith/sites').catch(() => []);
     const entrance = sites.find(({ purpose, side }) => purpose === 'entrance' && side === 'office');
-    if (entrance !== undefined)
+    if (entrance !== undefined && !isLocal)
       screen.line(`For visitors from the internet, point it to the entrance "${entrance.name}" instead.`);
+    const routing = isLocal
+      ? await api.get(`/kith${await context.appPath('/routing')}`).catch(() => null)
+      : null;
     screen.line(
-      `A custom domain is public: it answers everyone who can reach a host, unless \`kith routing -a ${await context.app()}\` has allowed networks or a login.`,
+      routing !== null && routing.private_suffixes.length > 0
+        ? `This domain is private: it answers only at home, unless \`kith routing -a ${await context.app()}\` has allowed networks.`
+        : `A custom domain is public: it answers everyone who can reach a host, unless \`kith routing -a ${await context.app()}\` has allowed networks or a login.`,
     );
     const app = await api.get(await context.appPath()).catch(() => null);
     if (app?.direct_url !== undefined)

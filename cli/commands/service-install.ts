@@ -36,7 +36,7 @@ import { prepareWelcome, printWelcome } from '../lib/hosts/service/welcome.ts';
 import { isSiteInvite } from '../../src/sites/link/invite-token.ts';
 import { describeJoin, joinSite } from '../lib/sites/join-site.ts';
 import { listFindings, readHostFacts, settingsFor } from '../lib/hosts/service/findings/findings.ts';
-import { judgePlace, readPlaceFacts, type HostPlace } from '../lib/hosts/service/findings/host-place.ts';
+import { judgePlace, readPlaceFacts, type HostPlace } from '../../outside/host-place.ts';
 import { raiseWatchLimit } from '../lib/hosts/service/watch-limit.ts';
 
 export default defineCommand({
@@ -45,7 +45,7 @@ export default defineCommand({
     from: { value: 'DIR', summary: 'data directory to take over (default: ~/.local/share/kith, if present)' },
     ...SETTING_FLAGS,
   },
-  details: `Requires root and systemd. Copies Kith to ${PROGRAM_DIR}, creates the user kith and ${DATA_DIR}, starts the agent now and at every boot, and logs you in. A new cluster also serves apps on ports 80 and 443, if they are free, and builds its stack if the host has Docker. On a rented server, a new cluster keeps the dashboard, the API and apps private. It ends with what it has found, such as a firewall or a missing Docker. You can run it again at any time. Dynos keep running unless a setting or the unit changes.`,
+  details: `Requires root and systemd. Copies Kith to ${PROGRAM_DIR}, creates the user kith and ${DATA_DIR}, starts the agent now and at every boot, and logs you in. A new cluster also serves apps on ports 80 and 443, if they are free, and builds its stack if the host has Docker. A new host on a rented server keeps the dashboard, the API and apps private, also if it joins. It ends with what it has found, such as a firewall or a missing Docker. You can run it again at any time. Dynos keep running unless a setting or the unit changes.`,
   examples: ['kith service:install', 'kith service:install --join TOKEN'],
   async run({ screen, commands, flags, world }) {
     const settings = parseSettings(flags);
@@ -63,9 +63,8 @@ export default defineCommand({
     // A system that is not booted may be an image for another place.
     const place: HostPlace = isBooted ? judgePlace(readPlaceFacts()) : { tag: 'home' };
     const chosen = isNew ? { ...savedSettings(DATA_DIR), ...settings } : settings;
-    // A host that joins must answer the scripts that its cluster already has. The findings offer it the settings.
     const isJoining = invite !== null && !isSiteInvite(invite);
-    const defaults = isNew && !isJoining ? settingsFor(place, chosen) : {};
+    const defaults = isNew ? settingsFor(place, chosen) : {};
     const mustRestart = await install(
       from === DATA_DIR ? null : from,
       { ...defaults, ...chosen, ...(yields && { 'web-ports': 'off' }) },

@@ -192,6 +192,8 @@ export interface Runtime extends AsyncDisposable {
   readonly kind: 'process' | 'docker';
   /** One sentence for `kith peers` on how dynos are actually isolated. A change emits an `isolation` event. */
   readonly isolation: string;
+  /** Dynos share the host's network, but other computers cannot reach their `$PORT`. */
+  readonly closesPorts?: boolean;
   /** Slugs of the default stack run on the cluster's image, and not on the host's system or a `--stack-image`. */
   readonly takesDefaultStack?: boolean;
   /** Dynos can see the host's other processes. */

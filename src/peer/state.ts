@@ -55,6 +55,7 @@ export type PeerIdentity = {
     | 'isolation'
     | 'stacks'
     | 'gpus'
+    | 'closesPorts'
     | 'docker'
     | 'labels'
     | 'capacity'

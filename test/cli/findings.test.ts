@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { listFindings, settingsFor, type HostFacts } from '../../cli/lib/hosts/service/findings/findings.ts';
 import { closingFirewalls } from '../../cli/lib/hosts/service/findings/host-firewall.ts';
-import { addressesOn, judgePlace } from '../../cli/lib/hosts/service/findings/host-place.ts';
+import { addressesOn, judgePlace } from '../../outside/host-place.ts';
 import { parseSettings } from '../../cli/lib/hosts/service/settings.ts';
 import { tunnelTo } from '../../cli/lib/network/tunnel.ts';
 
@@ -63,9 +63,6 @@ test('has nothing to say at home, with Docker and without a firewall', () => {
 test('says how to get Docker, unless the host is set to run processes', () => {
   expect(said({ ...AT_HOME, docker: 'absent' }, ALONE, {})).toContain('sudo apt install docker.io');
   expect(said({ ...AT_HOME, docker: 'snap' }, ALONE, {})).toContain('sudo snap remove docker');
-  const rented = { ...AT_HOME, docker: 'absent', place: PUBLIC } as const;
-  expect(said(rented, ALONE, {})).toContain('answers everyone');
-  expect(said(rented, PRIVATE, {})).not.toContain('answers everyone');
   expect(said({ ...AT_HOME, docker: 'absent' }, ALONE, { runtime: 'process' })).toBe('');
 });
 

@@ -39,6 +39,8 @@ export type AgentConfig = {
   readonly trustProxy: readonly string[] | null;
   /** The addresses and ranges that count as at home, besides this host and its containers. Null for all private ones. */
   readonly home: readonly string[] | null;
+  /** True if the owner has not set `home`, not even to auto. On a rented server, the provider's network is then left out. */
+  readonly guessesHome?: boolean;
   /** False if the API and the dashboard answer only at home. */
   readonly isApiPublic: boolean;
   readonly routerProcesses: number;
@@ -94,7 +96,7 @@ const SETTINGS = {
   },
   home: {
     env: 'KITH_HOME_NETWORKS',
-    help: 'addresses and ranges that count as at home, "none", or auto for all private networks [auto]',
+    help: 'addresses and ranges that count as at home, "none", or auto for all private networks [auto, without a provider\'s network]',
   },
   'public-api': {
     env: 'KITH_PUBLIC_API',
@@ -210,6 +212,7 @@ export function readConfig(argv: readonly string[], env: NodeJS.ProcessEnv, logL
     takesWebPorts: parseWebPorts(get('web-ports') ?? 'on'),
     trustProxy: parseTrustProxy(get('trust-proxy') ?? '', isIP),
     home: parseHome(get('home') ?? 'auto', isIP),
+    guessesHome: get('home') === null,
     isApiPublic: parseSwitch('public-api', get('public-api') ?? 'on'),
     routerProcesses: parseRouterProcesses(get('router-processes') ?? '1'),
     api: parsePort('api', get('api') ?? '5001'),

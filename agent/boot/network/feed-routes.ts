@@ -64,6 +64,7 @@ export function feedRoutes(
       ...ofSites,
       webPorts,
       ...(config.home != null && { home: config.home }),
+      ...(config.guessesHome === true && { guessesHome: true }),
       http2Dynos: http2Dynos(loop.state, keys),
     };
     const isSame = last?.apps === table.apps && deltaBetween(last, table).length === 0;

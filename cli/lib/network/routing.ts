@@ -28,7 +28,7 @@ export function printRouting(screen: Screen, app: string, routing: RoutingResour
   screen.line(
     names.length === 0
       ? `All hostnames ${reach}. To keep the default ones at home, an admin runs \`kith cluster:set private-names=on\`.`
-      : `Only for the home network: ${names.join(', ')}. Other hostnames ${reach}.`,
+      : `Only for the home network: ${names.join(', ')}${'allow' in routing.rules ? '' : ', and domains that end in .lan or the like'}. Other hostnames ${reach}.`,
   );
   for (const port of otherPorts(new Map(Object.entries(routing.rules))))
     screen.line(`Port ${port} has the default hostnames that start with ${port}-${app}.`);

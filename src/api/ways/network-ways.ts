@@ -114,6 +114,7 @@ function mayCoverMainPort(app: App, first: number, last: number): boolean {
 function processHosts({ id }: App, peers: readonly PeerStatus[]): readonly string[] {
   return peers
     .flatMap(({ verdict, facts }) => (verdict === 'alive' && facts?.runtime === 'process' ? facts : []))
+    .filter(({ closesPorts }) => closesPorts !== true)
     .filter(({ dynos }) => dynos.some(({ app, type }) => app === id && type === WEB))
     .map(({ name }) => name)
     .sort();

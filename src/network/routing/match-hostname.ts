@@ -2,6 +2,7 @@ import type { AppId } from '../../ids.ts';
 import type { RouteTable } from './table.ts';
 import { BucketMap } from '../../lib/collections/bucket-map.ts';
 import { DASHBOARD_NAME } from '../../lib/names/local-name.ts';
+import { hasPrivateEnding } from '../../ledger/https/private-names.ts';
 import type { Hosts } from './hosts.ts';
 
 /**
@@ -29,13 +30,17 @@ export function portOfHost(table: RouteTable, host: string, app: AppId): number 
   return port !== undefined && byAppName(table, hostName(host)) === app ? Number(port) : null;
 }
 
-/** Whether the host is a default name that answers only to the home network. Custom domains are public. */
+/**
+ * Whether the host answers only to the home network: a private default name, or a custom domain that public DNS cannot
+ * have. For such a domain, an app's rule `allow` says who is meant instead.
+ */
 export function isPrivateName(table: RouteTable, host: string): boolean {
   if (table.privateSuffixes === undefined) return false;
   const name = hostName(host);
-  return (
-    table.privateSuffixes.some((suffix) => name.endsWith(`.${suffix}`)) && matchedDomain(table, host) === null
-  );
+  if (byAppName(table, name) !== null)
+    return table.privateSuffixes.some((suffix) => name.endsWith(`.${suffix}`));
+  const app = hasPrivateEnding(name) ? matchDomain(table.hosts, name) : null;
+  return app !== null && (table.apps[app]?.policy?.gate?.allow ?? null) === null;
 }
 
 /** Returns the entry for this exact name, or else for the closest wildcard. */

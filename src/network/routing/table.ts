@@ -168,6 +168,8 @@ export type RouteTable = {
   readonly dynoNetworks?: readonly string[];
   /** The host's setting `--home`. Absent if all private networks count as at home. */
   readonly home?: readonly string[];
+  /** The host has no such setting. If it is a rented server, its provider's network does not count as home. */
+  readonly guessesHome?: boolean;
   /** The addresses of other hosts that run containers. Those containers' requests come from there. */
   readonly dynoHosts?: readonly string[];
   /** The private networks in which an auth server may be. */

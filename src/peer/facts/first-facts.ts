@@ -15,6 +15,7 @@ export function firstFacts(identity: PeerIdentity): PeerFacts {
     ...(stacks === undefined ? {} : { stacks }),
     ...(identity.oldInstallation === undefined ? {} : { oldInstallation: identity.oldInstallation }),
     ...(identity.gpus === undefined ? {} : { gpus: identity.gpus }),
+    ...(identity.closesPorts === true && { closesPorts: true }),
     ...(identity.docker === undefined ? {} : { docker: identity.docker }),
     labels,
     ...reachOf(identity),

@@ -183,6 +183,7 @@ const facts = z.looseObject({
     .exactOptional(),
   oldInstallation: z.string().max(64).exactOptional(),
   gpus: z.number().int().min(0).exactOptional(),
+  closesPorts: z.literal(true).exactOptional(),
   runtimeDown: z.string().max(512).exactOptional(),
   dynosLost: z.literal(true).exactOptional(),
   labels: z.record(z.string(), z.string()),

@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { settingsFor } from '../../../cli/lib/hosts/service/findings/findings.ts';
-import { judgePlace, readPlaceFacts } from '../../../cli/lib/hosts/service/findings/host-place.ts';
+import { judgePlace, readPlaceFacts } from '../../../outside/host-place.ts';
 import { saveSettings } from '../../../cli/lib/hosts/service/settings.ts';
 import { must, run } from '../../../scripts/lib/kith.ts';
 import { writeApp } from '../../cluster/apps.ts';

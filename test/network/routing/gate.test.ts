@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { hashPassword } from '../../../agent/lib/password-hash.ts';
 import { Origins } from '../../../agent/network/router/gate/origins.ts';
 import { Passwords } from '../../../agent/network/router/gate/passwords.ts';
+import { providerNetwork } from '../../../agent/network/router/gate/provider-network.ts';
 import { headersOf } from '../../../agent/network/router/gate/verdict.ts';
 import { routingRules } from '../../../src/ledger/traffic/routing-rules.ts';
 import { closeGuarded } from '../../../src/network/routing/gate/close-guarded.ts';
@@ -62,6 +63,42 @@ test("with its own list, the home has no neighbour on the provider's networks", 
   );
   expect(new Origins({}, []).isStranger('203.0.113.9')).toBe(false);
 });
+
+test.for([
+  {
+    host: 'behind carrier NAT, with WireGuard',
+    cidrs: { eth0: ['100.64.0.7/24'], wg0: ['10.8.0.1/24'] },
+    provider: ['100.64.0.9', '100.70.1.1', 'fe80::9', '169.254.0.9'],
+    others: ['100.64.0.7', '10.8.0.2', '192.168.1.9'],
+  },
+  {
+    host: 'behind carrier NAT, with Tailscale',
+    cidrs: { eth0: ['100.64.0.7/24'], tailscale0: ['100.100.1.1/32'] },
+    provider: ['100.64.0.9'],
+    others: ['100.101.2.2'],
+  },
+  {
+    host: 'with public and private addresses, and a second card',
+    cidrs: {
+      eth0: ['203.0.113.7/24', '10.9.0.7/24', '2001:db8::7/64'],
+      eth1: ['10.1.0.1/24', '2001:db8:1::1/64'],
+    },
+    provider: ['10.9.0.66', '10.20.0.66', '2001:db8::66', '100.64.0.9'],
+    others: ['10.1.0.2', '2001:db8:1::2', '172.16.0.9', '192.168.1.9'],
+  },
+])(
+  "the provider's network of a host $host is only what its uplink leads to",
+  ({ cidrs, provider, others }) => {
+    const own = Object.entries<readonly string[] | undefined>(cidrs).flatMap(([link, all = []]) =>
+      all.map((cidr) => ({ link, cidr, address: cidr.replace(/\/.*/, '') })),
+    );
+    const routes = [
+      { link: 'eth0', to: '0.0.0.0/0', metric: 0 },
+      { link: 'wg0', to: '192.168.1.0/24', metric: 0 },
+    ];
+    expect([...provider, ...others].filter(providerNetwork(routes, own).includes)).toEqual(provider);
+  },
+);
 
 test('a trusted proxy vouches only for its own direct client', () => {
   const origins = new Origins({ dynoHosts: ['10.0.0.7'] }, ['10.0.0.0/24']);

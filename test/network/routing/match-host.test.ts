@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { AppId, PeerId } from '../../../src/ids.ts';
-import { matchHostname } from '../../../src/network/routing/match-hostname.ts';
+import { isPrivateName, matchHostname } from '../../../src/network/routing/match-hostname.ts';
 import type { RouteTable } from '../../../src/network/routing/table.ts';
 
 const id = (name: string): AppId => name as AppId;
@@ -38,4 +38,14 @@ test.for([
   ['', null],
 ] as const)('maps %s to app %s', ([host, app]) => {
   expect(matchHostname(TABLE, host)).toBe(app);
+});
+
+test('a custom domain is private if public DNS cannot have it', () => {
+  const domains = ['nas.lan', '*.internal', '*.a.home.arpa', 'lan.example.com', 'www.milan'];
+  const hosts = Object.fromEntries(domains.map((domain) => [domain, id('www')]));
+  const table = { ...TABLE, hosts, privateSuffixes: ['localhost'] };
+  const atHome = ['nas.lan', 'NAS.Lan.:8001', 'a.b.internal', 'x.a.home.arpa.', 'blog.localhost'];
+  const all = [...atHome, 'lan.example.com', 'www.milan', 'blog.kith.example.com'];
+  expect(all.filter((host) => isPrivateName(table, host))).toEqual(atHome);
+  expect(all.filter((host) => isPrivateName({ ...TABLE, hosts }, host))).toEqual([]);
 });

@@ -161,6 +161,10 @@ class ProcessRuntime implements Runtime {
     return `${sandbox.isolation}; ${limitsSentence(cgroups, sandbox)}`;
   }
 
+  get closesPorts(): boolean {
+    return this.#parts.closePorts !== undefined;
+  }
+
   get internalHost(): string {
     return ownLoopback(this.#parts.owner);
   }

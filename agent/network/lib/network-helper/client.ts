@@ -1,8 +1,9 @@
-import { existsSync, mkdirSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdirSync } from 'node:fs';
 import { type Socket } from 'node:net';
 import { extname, join } from 'node:path';
 import { messageOf, PlatformError } from '../../../../src/errors.ts';
 import { NETWORK_HELPER_SOCKET } from '../../../../src/lib/settings/network-helper.ts';
+import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
 import { accepts } from '../../../lib/processes/accepts.ts';
 import { onJsonLines, sendJson } from '../../../lib/processes/json-lines.ts';
 import { ensureSideProcess } from '../../../lib/processes/side-process.ts';
@@ -12,6 +13,8 @@ import type { HelperMessage, RequestBody, RequestName, Results } from './request
 const MAIN = join(import.meta.dirname, '..', '..', 'network-helper', `main${extname(import.meta.filename)}`);
 /** Includes the helper's start on a small, busy host. */
 const ANSWER_MS = 20_000;
+/** See capabilities(7). */
+const CAP_NET_ADMIN = 1n << 12n;
 
 export type HelperProblem = 'no-helper' | 'old-helper' | 'helper-failed';
 
@@ -49,6 +52,23 @@ export class NetworkHelper implements Disposable {
   constructor(dataDir: string, path = process.env['KITH_NETWORK_HELPER']) {
     this.#ownDir = path === undefined && process.getuid?.() === 0 ? join(dataDir, 'network') : null;
     this.#path = path ?? (this.#ownDir === null ? NETWORK_HELPER_SOCKET : join(this.#ownDir, 'helper.sock'));
+  }
+
+  /** Whether the service has a helper that this agent may use. */
+  get isInstalled(): boolean {
+    if (this.#ownDir !== null) return false;
+    try {
+      accessSync(this.#path, constants.W_OK);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  /** Whether this agent can start a helper that may change the network. Root in a container often cannot. */
+  get canStart(): boolean {
+    const [, rights = '0'] = /^CapEff:\s*(\w+)$/m.exec(textOrEmpty('/proc/self/status')) ?? [];
+    return this.#ownDir !== null && (BigInt(`0x${rights}`) & CAP_NET_ADMIN) !== 0n;
   }
 
   /** @throws HelperError */

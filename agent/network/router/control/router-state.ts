@@ -51,10 +51,16 @@ export class RouterState {
 
   /** Rebuilds the lists of addresses, which most tables leave unchanged. */
   #followSources(
-    table: Pick<RouteTable, 'dynoNetworks' | 'dynoHosts' | 'home'>,
+    table: Pick<RouteTable, 'dynoNetworks' | 'dynoHosts' | 'home' | 'guessesHome'>,
     proxies: readonly string[] | null,
   ): void {
-    const sources = JSON.stringify([table.dynoNetworks, table.dynoHosts, table.home, proxies]);
+    const sources = JSON.stringify([
+      table.dynoNetworks,
+      table.dynoHosts,
+      table.home,
+      table.guessesHome,
+      proxies,
+    ]);
     if (sources === this.#sources) return;
     this.#sources = sources;
     this.core.proxies = new Proxies(proxies, table.dynoNetworks);

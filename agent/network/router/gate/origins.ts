@@ -6,6 +6,7 @@ import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
 import { isInside } from '../../../lib/inside-networks.ts';
 import { eventTime } from '../io/event-time.ts';
 import { Networks, NetworksWithoutDynos } from './networks.ts';
+import { readProviderNetwork, type ProviderNetwork } from './provider-network.ts';
 
 /** 100.64.0.0/10 is Tailscale's. */
 const PRIVATE = new Networks(
@@ -15,6 +16,7 @@ const PRIVATE = new Networks(
 );
 const LOOPBACK = ['127.0.0.0/8', '::1'];
 const LINK_LOCAL = 'fe80::/10';
+const ON_HOST = new Networks(LOOPBACK);
 const ON_LINK = new Networks([LINK_LOCAL]);
 /** Providers change a home's IPv6 prefix. */
 const OWN_NETWORKS_MS = 5_000;
@@ -27,15 +29,22 @@ export class Origins {
   readonly #containers: Networks;
   /** Null if all private networks count as at home. */
   readonly #home: Networks | null;
+  readonly #guessesHome: boolean;
   readonly #proxies: NetworksWithoutDynos;
   readonly #allowed = new WeakMap<readonly string[], NetworksWithoutDynos>();
   readonly #denied = new WeakMap<readonly string[], Readonly<Record<'all' | 'ipv4', Networks>>>();
   readonly #isHome = new Map<string, boolean>();
   #own: Networks | null = null;
+  #provider: ProviderNetwork | null = null;
   #forgetsAt = 0;
 
   constructor(
-    { dynoNetworks = [], dynoHosts = [], home }: Pick<RouteTable, 'dynoNetworks' | 'dynoHosts' | 'home'>,
+    {
+      dynoNetworks = [],
+      dynoHosts = [],
+      home,
+      guessesHome = false,
+    }: Pick<RouteTable, 'dynoNetworks' | 'dynoHosts' | 'home' | 'guessesHome'>,
     proxies: readonly string[],
   ) {
     // A container also has a link-local address, which the table cannot list.
@@ -44,6 +53,7 @@ export class Origins {
     this.#dynos = new Networks(this.#dynoRanges);
     this.#containers = new Networks(dynoNetworks);
     this.#home = home === undefined ? null : new Networks([...LOOPBACK, ...home]);
+    this.#guessesHome = guessesHome;
     this.#proxies = new NetworksWithoutDynos(proxies, this.#dynoRanges);
   }
 
@@ -57,14 +67,16 @@ export class Origins {
     if (now >= this.#forgetsAt || this.#isHome.size >= REMEMBERED_MAX) this.#isHome.clear();
     if (now >= this.#forgetsAt) {
       this.#own = null;
+      this.#provider = null;
       this.#forgetsAt = now + OWN_NETWORKS_MS;
     }
     let isHome = this.#isHome.get(address);
     if (isHome === undefined) {
       isHome =
-        (this.#home ?? PRIVATE).includes(address) ||
         this.#containers.includes(address) ||
-        (this.#own ??= ownNetworks(this.#home === null)).includes(address);
+        (((this.#home ?? PRIVATE).includes(address) ||
+          (this.#own ??= ownNetworks(this.#home === null)).includes(address)) &&
+          !this.#isProviders(address));
       this.#isHome.set(address, isHome);
     }
     return isHome;
@@ -72,7 +84,8 @@ export class Origins {
 
   /** Whether the host shares its networks with strangers, and this client is one of them or comes from the internet. */
   isStranger(address: string): boolean {
-    return this.#home !== null && !this.isHome(address);
+    if (this.#home === null && !this.#guessesHome) return false;
+    return !this.isHome(address) && (this.#home !== null || this.#isProviders(address));
   }
 
   /** Whether an app could take this address for one at home. */
@@ -82,7 +95,7 @@ export class Origins {
 
   /** Whether the visitor's address says nothing, because a tunnel or proxy inside the home has hidden the real one. */
   isHidden({ address, isForwarded }: Visitor): boolean {
-    return isForwarded && this.isHome(address);
+    return isForwarded && (this.#home === null ? this.looksLocal(address) : this.isHome(address));
   }
 
   isDyno(address: string): boolean {
@@ -112,6 +125,11 @@ export class Origins {
     if (ON_LINK.includes(address) && this.isStranger(address)) return false;
     if (this.isDyno(address)) return allow.includes('dynos') && !visitor.isForwarded;
     return allow.includes('home') && this.isHome(address);
+  }
+
+  #isProviders(address: string): boolean {
+    if (!this.#guessesHome || ON_HOST.includes(address)) return false;
+    return (this.#provider ??= readProviderNetwork(localAddresses)).includes(address);
   }
 }
 

@@ -8,7 +8,12 @@ const NEEDED = [
   { program: 'bwrap', name: 'bubblewrap', without: "apps outside Docker can read the cluster's secrets" },
   { program: 'restic', name: 'restic', without: 'backups of volumes stop their apps' },
   { program: 'ip', name: 'iproute2', without: 'this host cannot hold floating addresses' },
-  { program: 'nft', name: 'nftables', without: "published ports hide their clients' addresses" },
+  {
+    program: 'nft',
+    name: 'nftables',
+    without:
+      "apps outside Docker answer past their logins, and published ports hide their clients' addresses",
+  },
   { program: 'iptables', name: 'iptables', without: "published ports hide their clients' addresses" },
   { program: 'conntrack', name: 'conntrack', without: "published UDP ports hide their clients' addresses" },
   { library: 'libatomic.so.1', name: 'libatomic1', without: 'apps outside Docker cannot use Node.js 26' },

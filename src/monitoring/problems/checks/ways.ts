@@ -71,7 +71,7 @@ function bypassProblem(app: App, way: NetworkWay): Problem | null {
       return problem('way_past_rules', {
         ...found,
         isMinor: true,
-        step: "close the dynos' ports in the host's firewall, or use Docker",
+        step: "run `sudo kith service:install` there, so that Kith closes the dynos' ports",
       });
     // These admit only the apps and paths that an operator has named.
     case 'shared_network':

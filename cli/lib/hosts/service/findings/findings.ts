@@ -6,7 +6,7 @@ import type { Screen } from '../../../print/screen.ts';
 import { hasProgram } from '../program.ts';
 import type { Settings } from '../settings.ts';
 import { closingFirewalls, openingStep, readFirewallFacts, type FirewallFacts } from './host-firewall.ts';
-import type { HostPlace } from './host-place.ts';
+import type { HostPlace } from '../../../../../outside/host-place.ts';
 
 export type Finding = {
   readonly id: 'no_docker' | 'docker_snap' | 'public_address' | 'provider_nat' | 'firewall';
@@ -29,7 +29,7 @@ type Cluster = Pick<ClusterResource, 'home' | 'public_api' | 'web_ports' | 'memb
 const AGAIN = 'sudo kith service:install';
 const ROUTER_PORT_ABOVE = 1_000;
 
-/** The settings of a new cluster's first host that its place calls for. Other people share a provider's networks. */
+/** The settings of a new host that its place calls for. Other people share a provider's networks. */
 export function settingsFor(place: HostPlace, given: Settings): Settings {
   return place.tag === 'home' || given['home'] === 'auto' ? {} : { home: 'none', 'public-api': 'off' };
 }
@@ -51,7 +51,7 @@ export function listFindings(facts: HostFacts, cluster: Cluster, settings: Setti
   const ports = wantedPorts(facts.place, cluster, settings);
   return [
     ...placeFindings(facts.place, cluster, settings, ports),
-    ...(settings['runtime'] === 'process' ? [] : dockerFindings(facts, cluster)),
+    ...(settings['runtime'] === 'process' ? [] : dockerFindings(facts)),
     ...closingFirewalls(facts.firewall, ports).map((firewall): Finding => ({
       id: 'firewall',
       message: `This host's firewall (${firewall.name}) is on, and has no rule for TCP ${listed(firewall.closed)}`,
@@ -90,9 +90,9 @@ function placeFindings(
   const privacy =
     home == null
       ? [
-          "Everyone can reach its dashboard, and the provider's other customers may count as at home",
-          `To end both, run: ${AGAIN} --home none --public-api off`,
-          `If this host is at home, end this notice with: ${AGAIN} --home auto`,
+          "Its provider's network does not count as home, but everyone can reach its dashboard",
+          `To make that private, run: ${AGAIN} --home none --public-api off`,
+          `If this host is at home, run: ${AGAIN} --home auto`,
         ]
       : [
           `${isApiPublic === false ? 'The dashboard, the API and your apps are' : 'Your apps are'} private. An app becomes public when you add a domain`,
@@ -116,14 +116,9 @@ function placeFindings(
   return [{ id: 'provider_nat', message, steps: [...steps, ...privacy] }];
 }
 
-function dockerFindings({ docker, hasApt, place }: HostFacts, { home }: Cluster): readonly Finding[] {
+function dockerFindings({ docker, hasApt }: HostFacts): readonly Finding[] {
   if (docker === 'present') return [];
   const install = hasApt ? `sudo apt install docker.io && ${AGAIN}` : `install Docker Engine, then ${AGAIN}`;
-  // With `--home`, the agent closes those ports itself.
-  const exposure =
-    place.tag === 'home' || home != null
-      ? []
-      : ['Until then, each app also answers everyone on its own high port, unless a firewall closes that'];
   if (docker === 'snap')
     return [
       {
@@ -132,7 +127,6 @@ function dockerFindings({ docker, hasApt, place }: HostFacts, { home }: Cluster)
         steps: [
           'Remove it, which also deletes its containers and volumes: sudo snap remove docker',
           `Then run: ${install}`,
-          ...exposure,
         ],
       },
     ];
@@ -141,7 +135,7 @@ function dockerFindings({ docker, hasApt, place }: HostFacts, { home }: Cluster)
       id: 'no_docker',
       message:
         'Docker is not installed, so apps run as processes, and images and the catalogue are not available',
-      steps: [`To get them, run: ${install}`, ...exposure],
+      steps: [`To get them, run: ${install}`],
     },
   ];
 }

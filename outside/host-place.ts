@@ -1,8 +1,8 @@
 /* Where a host stands, from its own addresses, routes and firmware. No metadata service or other server is asked. */
 import { existsSync, readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import { isPublicAddress } from '../../../../../src/lib/outside/address-kind.ts';
-import { isInNetwork } from '../../../../../src/lib/outside/ip-address.ts';
+import { isPublicAddress } from '../src/lib/outside/address-kind.ts';
+import { isInNetwork } from '../src/lib/outside/ip-address.ts';
 
 export type HostPlace =
   | { readonly tag: 'home' }
@@ -16,6 +16,11 @@ export type PlaceFacts = {
   /** The vendor, product, asset tag and version that the firmware reports. */
   readonly firmware: readonly string[];
 };
+
+/** `to` is a CIDR block, and `link` the name of an interface. */
+export type Route = { readonly link: string; readonly to: string; readonly metric: number };
+
+const [ALL_IPV4, ALL_IPV6] = ['0.0.0.0/0', '::/0'];
 
 /** What providers' virtual machines have in one of those texts. "Google" or "Microsoft" alone could be a laptop. */
 const PROVIDERS: readonly (readonly [sign: string, name: string])[] = [
@@ -32,7 +37,7 @@ const PROVIDERS: readonly (readonly [sign: string, name: string])[] = [
     (name) => [name, name] as const,
   ),
 ];
-const CARRIER_NAT = '100.64.0.0/10';
+export const CARRIER_NAT = '100.64.0.0/10';
 
 export function judgePlace({ uplink, firmware }: PlaceFacts): HostPlace {
   const open = uplink.find(isPublicAddress);
@@ -44,20 +49,14 @@ export function judgePlace({ uplink, firmware }: PlaceFacts): HostPlace {
   return { tag: 'nat', address, provider };
 }
 
-export function readPlaceFacts(): PlaceFacts {
-  // The columns are the interface, its destination and its metric; see proc_net(5) and the kernel's `ipv6_route`.
-  const ipv4 = defaultRoute('/proc/net/route', ([name, to, , , , , metric, mask]) =>
-    to === '00000000' && mask === '00000000' ? { name, metric: Number(metric) } : null,
-  );
-  const ipv6 = defaultRoute('/proc/net/ipv6_route', ([, bits, , , , metric = '', , , , name]) =>
-    bits === '00' && name !== 'lo' ? { name, metric: Number.parseInt(metric, 16) } : null,
-  );
+export function readPlaceFacts(routes: readonly Route[] = readRoutes()): PlaceFacts {
+  const route = defaultRoute(routes);
   // A container shows its computer's firmware, but has a network that the computer's owner made.
   const fields = existsSync('/run/systemd/container')
     ? []
     : ['sys_vendor', 'product_name', 'chassis_asset_tag', 'bios_version'];
   return {
-    uplink: addressesOn(networkInterfaces(), ipv4 ?? ipv6, ipv4 === undefined ? 'IPv6' : 'IPv4'),
+    uplink: addressesOn(networkInterfaces(), route?.link, route?.to === ALL_IPV4 ? 'IPv4' : 'IPv6'),
     firmware: fields.map((field) => textOf(`/sys/class/dmi/id/${field}`).trim()),
   };
 }
@@ -73,13 +72,29 @@ export function addressesOn(
     .flatMap((each) => (each.family === family ? each.address : []));
 }
 
-type Route = { readonly name: string | undefined; readonly metric: number };
+/** The preferred way to the internet. IPv6 counts only without one for IPv4. */
+export function defaultRoute(routes: readonly Route[]): Route | undefined {
+  const best = (all: string): Route | undefined =>
+    routes.filter(({ to }) => to === all).toSorted((a, b) => a.metric - b.metric)[0];
+  return best(ALL_IPV4) ?? best(ALL_IPV6);
+}
 
-/** @returns the interface of the preferred route */
-function defaultRoute(path: string, parse: (columns: readonly string[]) => Route | null): string | undefined {
-  const lines = textOf(path).split('\n');
-  return lines.flatMap((line) => parse(line.split(/\s+/)) ?? []).toSorted((a, b) => a.metric - b.metric)[0]
-    ?.name;
+/** For the columns, see proc_net(5) and the kernel's `ipv6_route`. IPv4 has only the main table, in little-endian hex. */
+export function readRoutes(): readonly Route[] {
+  const rows = (path: string): readonly (readonly string[])[] =>
+    (textOf(path).match(/^.*[\da-f]{8}.*$/gim) ?? []).map((line) => line.split(/\s+/));
+  const ipv4 = rows('/proc/net/route').map(([link = '', to = '', , , , , metric, mask = '']) => {
+    const bits = Number.parseInt(mask, 16).toString(2).replaceAll('0', '').length;
+    return { link, to: `${Buffer.from(to, 'hex').toReversed().join('.')}/${bits}`, metric: Number(metric) };
+  });
+  const ipv6 = rows('/proc/net/ipv6_route').map(
+    ([to = '', bits = '', , , , metric = '', , , , link = '']) => ({
+      link,
+      to: `${/[^0]/.test(to) ? to.replace(/.{4}(?!$)/g, '$&:') : '::'}/${Number.parseInt(bits, 16)}`,
+      metric: Number.parseInt(metric, 16),
+    }),
+  );
+  return [...ipv4, ...ipv6].filter(({ link }) => link !== 'lo');
 }
 
 /** IPv6 may be off, and a Raspberry Pi has no DMI. */
