@@ -9,7 +9,7 @@
  *    the attach protocol. If the client's stdin is not a terminal, it waits for the client's ^D before closing.
  * 5. The Heroku CLI uses one Request-Id for concurrent requests, so agent/api/dispatch.ts also compares their contents.
  * 6. Some commands ignore that environment. cli/lib/heroku/plan-heroku.ts refuses those that would send the token to
- *    Heroku, and cli/lib/heroku/preload.cjs stops any other such request.
+ *    Heroku, and cli/lib/heroku/preload.cjs stops any other such request. `--env` loads it into plain `heroku`.
  *
  * In tests, test/heroku-cli/heroku.ts sends each command to a different peer than the last, and
  * test/heroku-cli/loopback-guard.ts fails any command that tries to leave loopback. Commands that read no input share a
@@ -24,7 +24,7 @@ import type { World } from '../lib/line/world.ts';
 import { Forwarder, forwardPort } from '../lib/heroku/forwarder.ts';
 import { targetOf, tokenOf, writeCa, type Target } from '../lib/heroku/heroku-access.ts';
 import { registryOf } from '../lib/deploys/registry/docker.ts';
-import { ENV_WARNING, ownCommandFor } from '../lib/heroku/plan-heroku.ts';
+import { ownCommandFor } from '../lib/heroku/plan-heroku.ts';
 import { preloadEnv } from '../lib/heroku/preload-env.ts';
 import { runCli } from '../lib/line/run-cli.ts';
 import { herokuEnv } from '../lib/heroku/heroku-env.ts';
@@ -71,7 +71,7 @@ export default defineCommand({
     const [name = ''] = args.command;
     const registry = name.startsWith('container') ? { KITH_REGISTRY: await registryOf(context) } : {};
     // `heroku local` starts the user's own programs, which would inherit the preload.
-    const preload = /^local(?::|$)/.test(name) ? {} : preloadEnv(world.env);
+    const preload = /^local(?::|$)/.test(name) ? {} : { ...preloadEnv(world.env), KITH_IN_HEROKU: '1' };
     return await runClient(findHeroku(world), args.command, { ...env, ...registry, ...preload }, world);
   },
 });
@@ -121,11 +121,10 @@ async function forward(target: Target): Promise<Forwarder> {
 async function printEnv(context: Context, target: Target, isToForward: boolean): Promise<void> {
   const { screen, world } = context;
   const port = target.isNear ? target.port : forwardPort(target);
-  const env = await envFor(context, target, port);
+  const env = { ...(await envFor(context, target, port)), ...preloadEnv(world.env) };
   await using forwarder = isToForward && !target.isNear ? await Forwarder.open(target, port) : null;
   if (screen.isJson) screen.json(env);
   else screen.lines(Object.entries(env).map(([name, value]) => exportLine(name, value, world.env)));
-  screen.warn(ENV_WARNING);
   if (target.isNear) return;
   if (forwarder === null) {
     screen.note(

@@ -1,4 +1,4 @@
-import { globSync, readFileSync } from 'node:fs';
+import { copyFileSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ownCommandFor, SENDS_TOKEN } from '../../cli/lib/heroku/plan-heroku.ts';
@@ -50,6 +50,8 @@ test('knows every command of the installed Heroku CLI whose code names a service
   const found = Object.entries(commands)
     .filter(([, { relativePath }]) => namesService(join(...relativePath.slice(1))))
     .flatMap(([name, { aliases, hiddenAliases }]) => [name, ...aliases, ...hiddenAliases]);
+  // It saves the token, which `accounts:set` then files under api.heroku.com.
+  found.push('accounts:add');
   expect(found.sort()).toEqual([...Object.keys(SENDS_TOKEN), ...ONLY_AFTER_A_FAILURE].sort());
 });
 
@@ -89,6 +91,7 @@ test('the preload lets a request with the token reach only the peer', async () =
     ...preloadEnv({ XDG_CONFIG_HOME: join(dir.path, 'my config') }),
     HEROKU_HOST: 'https://127.0.0.1:5001',
     HEROKU_API_KEY: 'secret',
+    KITH_IN_HEROKU: '1',
   };
   const { stdout, stderr } = await run(process.execPath, [script], { cwd: '/', env });
   expect(JSON.parse(stdout || stderr)).toEqual({
@@ -101,4 +104,26 @@ test('the preload lets a request with the token reach only the peer', async () =
       ]),
     ),
   });
+});
+
+test("in a shell with the preload, Heroku's programs are guarded, and no others", async () => {
+  await using dir = await tempDir();
+  const env = {
+    ...preloadEnv({ XDG_CONFIG_HOME: dir.path }),
+    HEROKU_HOST: 'https://127.0.0.1:5001',
+    HEROKU_API_KEY: 'secret',
+  };
+  const script = join(dir.path, 'requests.ts');
+  copyFileSync(join(import.meta.dirname, 'heroku-requests.ts'), script);
+  const start = (name: string, ...words: string[]) => {
+    writeFileSync(join(dir.path, 'package.json'), JSON.stringify({ name, type: 'module' }));
+    return run(process.execPath, [script, ...words], { cwd: '/', env });
+  };
+  for (const name of ['heroku', '@heroku/mcp-server'])
+    expect(JSON.parse((await start(name)).stdout).fetch).toContain('token to 127.0.0.2');
+  expect(await start('heroku', 'pipelines:diff')).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining('kith pipelines:diff'),
+  });
+  expect(JSON.parse((await start('blog', 'dashboard')).stdout).fetch).toBe('answered');
 });

@@ -8,10 +8,11 @@ const FAVORITES = 'Kith has no favorites. To list all apps, run `kith apps`';
 const SCALING = 'Kith does not scale by itself. Use `kith ps:scale -a APP`';
 
 /**
- * The commands that send the token to a fixed host of Heroku's, each with what to do instead.
+ * The commands that send the token to a fixed host of Heroku's, or save it for one, each with what to do instead.
  * test/cli/heroku-guard.test.ts compares them with the CLI's source.
  */
 export const SENDS_TOKEN: Readonly<Record<string, string>> = {
+  'accounts:add': 'Kith keeps its own logins. See `kith help login`',
   'apps:errors': 'See `kith logs -a APP` and `kith doctor`',
   'apps:favorites': FAVORITES,
   'apps:favorites:add': FAVORITES,
@@ -32,8 +33,6 @@ export const SENDS_TOKEN: Readonly<Record<string, string>> = {
   'ps:autoscale:disable': SCALING,
   'ps:autoscale:enable': SCALING,
 };
-
-export const ENV_WARNING = `With these settings, some plain \`heroku\` commands send the cluster's token to Heroku: ${Object.keys(SENDS_TOKEN).join(', ')}. \`kith heroku COMMAND\` prevents that`;
 
 const DATA_ALIASES: Readonly<Record<string, string>> = {
   pg: 'pg:info',

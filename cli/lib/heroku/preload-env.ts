@@ -4,6 +4,7 @@ import { readScript } from '../../../outside/read-script.ts';
 import { replaceFileSync } from '../../../outside/replace.ts';
 import { loginsPath } from '../api/logins.ts';
 import type { World } from '../line/world.ts';
+import { SENDS_TOKEN } from './plan-heroku.ts';
 
 const PRELOAD = readScript(import.meta.dirname, 'preload.cjs');
 
@@ -11,6 +12,12 @@ const PRELOAD = readScript(import.meta.dirname, 'preload.cjs');
 export function preloadEnv(env: World['env']): Readonly<Record<string, string>> {
   const file = join(dirname(loginsPath(env)), 'heroku-preload.cjs');
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  const refusals = join(dirname(file), 'heroku-refusals.json');
+  replaceFileSync(refusals, JSON.stringify(SENDS_TOKEN), {
+    mode: 0o644,
+    draft: `${refusals}.${process.pid}.new`,
+  });
   replaceFileSync(file, PRELOAD, { mode: 0o644, draft: `${file}.${process.pid}.new` });
-  return { NODE_OPTIONS: `${env['NODE_OPTIONS'] ?? ''} --require ${JSON.stringify(file)}`.trim() };
+  const option = `--require ${JSON.stringify(file)}`;
+  return { NODE_OPTIONS: `${(env['NODE_OPTIONS'] ?? '').replace(option, '').trim()} ${option}`.trim() };
 }
