@@ -4,8 +4,10 @@
  * of `src/` that need nothing from Node.
  */
 import { options, render, type VNode } from 'preact';
+import { useState } from 'preact/hooks';
 import { inWrittenOrder } from '../src/lib/text/visible-text.ts';
 import { useRoute } from './lib/route.ts';
+import { readSaved, save } from './lib/saved.ts';
 import { isAskingTabs, session, shareSession } from './lib/session.ts';
 import { revoke } from './lib/sign-out.ts';
 import { useStore } from './lib/store.ts';
@@ -15,11 +17,20 @@ import { SignIn } from './sign-in.tsx';
 
 const Welcome = lazy(async () => (await import('./people/welcome.tsx')).Welcome);
 const FirstVisit = lazy(async () => (await import('./people/first-visit.tsx')).FirstVisit);
+const OfferHttps = lazy(async () => (await import('./people/offer-https.tsx')).OfferHttps);
+
+const PLAIN_KEY = 'kith-plain-http';
 
 function Dashboard(): VNode {
   const { token } = useStore(session);
   const isAsking = useStore(isAskingTabs);
   const route = useRoute();
+  const [isPlainChosen, setPlainChosen] = useState(readSaved('localStorage', PLAIN_KEY) !== null);
+  function choosePlain(): void {
+    save('localStorage', PLAIN_KEY, 'yes');
+    setPlainChosen(true);
+  }
+  if (!isSecureContext && !isPlainChosen) return <OfferHttps onPlain={choosePlain} />;
   if (route.page === 'sign-in') return <SignIn secret={route.name} />;
   if (route.page === 'welcome') return <Welcome route={route} />;
   if (token === null && isAsking) return <p class="splash">Loading Kith…</p>;

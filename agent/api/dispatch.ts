@@ -31,6 +31,7 @@ import { authenticate, unauthorized } from './auth.ts';
 import { BegunExchanges } from './begun-exchanges.ts';
 import { etagOf, mustMatch } from './conditional.ts';
 import { requestedFile, sendFile } from './dashboard/serve.ts';
+import type { TlsPair } from './one-port.ts';
 import { RecentReplies } from './recent-replies.ts';
 import { sendError, sendGitError, sendReply, toPlatformError } from './respond.ts';
 import { Router } from './router.ts';
@@ -55,6 +56,8 @@ export type Door = {
   readonly user: UserEmail | null;
   readonly fallbackUrl: () => string;
   readonly admits?: ((address: string) => boolean) | undefined;
+  /** Set if the port also speaks TLS. */
+  readonly tls?: (called: string) => TlsPair | null;
   /** Set for a tunnel from this site's office, which has authenticated the caller. */
   readonly caller?: Caller;
 };
@@ -87,7 +90,7 @@ export class Dispatcher {
     try {
       mustBeAdmitted(door, message);
       const file = requestedFile(message, path);
-      if (file !== null) sendFile(message, response, await file);
+      if (file !== null) await sendFile(message, response, await file, door.tls);
       else if (isGit) await this.#handleGit(message, response, door, path);
       else await this.#handleApi(message, response, door, path, asked);
     } catch (error) {

@@ -154,7 +154,10 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
       });
     };
   };
-  const network = createServer(SERVER_OPTIONS, serve({ user: null, fallbackUrl, admits: options.admits }));
+  const network = createServer(
+    SERVER_OPTIONS,
+    serve({ user: null, fallbackUrl, admits: options.admits, tls: options.tls }),
+  );
   const local = createServer(SERVER_OPTIONS, serve({ user: localUser(hostname()), fallbackUrl }));
   serveTunnels(api, (caller) => createServer(SERVER_OPTIONS, serve({ user: null, caller, fallbackUrl })));
   serveOnePort(network, {

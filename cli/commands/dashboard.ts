@@ -11,7 +11,7 @@ import { unchecked } from '../lib/api/unchecked.ts';
 export default defineCommand({
   flags: PRINT_FLAG,
   details:
-    "The link signs you in with your token. It works once, within five minutes. Over SSH to a host, or through its agent's socket, the link has the host's network address and a new token that expires after 12 hours. A login with TLS also gets such a token. Except on loopback, the link uses HTTPS, and comes with a fingerprint to compare. A script that captures the output gets the plain link. On a rented server, the link goes through an SSH tunnel, whose command is printed too.",
+    "The link signs you in with your token. It works once, within five minutes. Over SSH to a host, or through its agent's socket, the link has the host's network address and a new token that expires after 12 hours. A login with TLS also gets such a token. Except on loopback, the link uses HTTPS, and comes with a fingerprint to compare. On a rented server, the link goes through an SSH tunnel, whose command is printed too.",
   async run(context) {
     const { api, endpoint, screen, flags, world } = context;
     const self = await api.get('/kith/peers/~');
@@ -25,15 +25,11 @@ export default defineCommand({
     const tunnel = base === null ? tunnelTo(await api.get('/kith/cluster'), self, world.env) : null;
     const url = new URL(path, base ?? tunnel?.base ?? `http://${self.addresses.api}`).href;
     const https = await secureLink(api, url, base === null ? 'this-host' : isPinned ? 'pinned' : 'unknown');
-    if (screen.isJson) return screen.json({ url, expires_at, https, ...(tunnel && { tunnel }) });
+    if (screen.isJson)
+      return screen.json({ url: https?.url ?? url, expires_at, https, ...(tunnel && { tunnel }) });
     if (tunnel !== null) for (const line of tunnelLines(tunnel)) screen.note(line);
-    if (https === null) return await showUrl(context, url, flags.print);
-    // A script cannot answer a warning.
-    const isScript = world.stdout.isTTY !== true;
-    await showUrl(context, isScript ? url : https.url, flags.print);
-    if (isScript && url !== https.url)
-      screen.note(`The plain link is not encrypted. In a browser, open ${https.url}`);
-    for (const line of warningLines(https)) screen.note(line);
+    await showUrl(context, https?.url ?? url, flags.print);
+    if (https !== null) for (const line of warningLines(https)) screen.note(line);
   },
 });
 

@@ -6,8 +6,10 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
+import type { IncomingMessage } from 'node:http';
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { httpsLocation } from '../../agent/api/dashboard/https-location.ts';
 import type { HttpsResource } from '../../src/api/certificates/https.ts';
 import { Pebble } from '../network/certificates/pebble.ts';
 import { eventually } from '../helpers/eventually.ts';
@@ -75,9 +77,40 @@ test('a link for another computer has HTTPS and the fingerprint that a browser s
   const line = ['dashboard', '--host', `http://0.0.0.0:${port}`];
   const env = { KITH_TOKEN: ash.token };
   const { stdout, stderr } = await ash.tryKith(line, { env });
-  expect(stderr).toContain(`https://0.0.0.0:${port}/#/sign-in/`);
+  expect(stdout).toContain(`https://0.0.0.0:${port}/#/sign-in/`);
   expect(stderr).toContain(shown);
-  expect(stdout).toMatch(/^http:\S+\s*$/);
+});
+
+test('a browser on another computer goes to HTTPS, unless a proxy or tunnel may be between', async () => {
+  const { port } = new URL(ash.api);
+  const ask = async (url: string, headers = {}, remoteAddress = '192.168.1.9', httpVersion = '1.1') =>
+    httpsLocation(
+      {
+        url,
+        httpVersion,
+        headers: { host: `kith.local:${port}`, ...headers },
+        socket: { remoteAddress, localAddress: '::ffff:192.168.1.7', localPort: Number(port) },
+      } as unknown as IncomingMessage,
+      () => ({ key: '', cert }),
+    );
+  const socket = connect({ host: '127.0.0.1', port: Number(port), rejectUnauthorized: false });
+  await once(socket, 'secureConnect');
+  const cert = String(socket.getPeerX509Certificate());
+  socket.destroy();
+  expect(await ask('/')).toBe(`https://kith.local:${port}/`);
+  expect(await ask('/', { host: `192.168.1.7:${port}` })).toBe(`https://192.168.1.7:${port}/`);
+  for (const location of [
+    ask('/trust/local'),
+    ask('/?plain'),
+    ask('/', {}, '::ffff:127.0.0.1'),
+    ask('/', {}, '192.168.1.9', '1.0'),
+    ask('/', { 'x-forwarded-proto': 'https' }),
+    ask('/', { 'sec-fetch-mode': 'navigate' }),
+    ...['kith.local', `localhost:${port}`, `proxy.example:${port}`, `192.168.1.8:${port}`].map((host) =>
+      ask('/', { host }),
+    ),
+  ])
+    expect(await location).toBeNull();
 });
 
 test('one command secures all apps and the API on every host', LONG, async () => {

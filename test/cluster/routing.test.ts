@@ -135,6 +135,9 @@ test('APP.local and kith.local work on a port that the cluster opens', { timeout
   expect((await ask(ash, '/apps', { host: `kith.local:${own}` })).headers.location).toBe(
     `http://kith.local:${apiPort}/apps`,
   );
+  expect((await ask(ash, '/', { host: 'kith.local' })).headers.location).toBe(
+    `https://kith.local:${apiPort}/`,
+  );
   expect((await ash.tryKith(['cluster:set', `web-ports=${apiPort},443`])).stderr).toContain(
     'the agent on "ash" uses it',
   );

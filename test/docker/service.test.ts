@@ -40,7 +40,7 @@ test('after a repeated install, the user deploys an app on port 80 without sudo'
   expect(JSON.parse(output)).toMatchObject({
     settings: '/var/lib/kith/kith.json',
     runtime: { runtime: 'process', message: expect.stringContaining('Cannot reach a Docker Engine') },
-    sign_in: expect.stringContaining('http://'),
+    sign_in: expect.stringContaining('/#/sign-in/'),
     cluster: { self: { name: 'attic' }, web_ports: { http: 80, https: 443 } },
   });
   await host.sh(DEPLOY_HELLO);

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isFresh } from '../conditional.ts';
+import type { TlsPair } from '../one-port.ts';
 import { dashboardFile } from './files.ts';
 import type { DashboardFile } from './files.ts';
 
@@ -29,7 +30,18 @@ export function requestedFile(
   return path === '/' && !isBrowser ? null : dashboardFile(path);
 }
 
-export function sendFile(message: IncomingMessage, response: ServerResponse, file: DashboardFile): void {
+export async function sendFile(
+  message: IncomingMessage,
+  response: ServerResponse,
+  file: DashboardFile,
+  tls?: (called: string) => TlsPair | null,
+): Promise<void> {
+  const location = tls && (await import('./https-location.ts')).httpsLocation(message, tls);
+  if (location != null) {
+    // Neither permanent nor with HSTS, which would also bind the apps and the trust page under this name.
+    response.writeHead(307, { Location: location, 'Cache-Control': 'no-store' }).end();
+    return;
+  }
   const headers = {
     'Cache-Control': 'no-cache',
     'Content-Security-Policy': POLICY,

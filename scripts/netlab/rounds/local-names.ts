@@ -188,7 +188,7 @@ async function visit(lab: Lab, laptop: Avahi, name: string, port: number): Promi
   const [command, ...args] = inNetwork(lab.network.laptop, 'curl');
   const target = ['--connect-to', `::${await laptop.resolve(name)}:`, `http://${name}:${port}/`];
   const flags = [
-    '-sL',
+    '-skL',
     '--noproxy',
     '*',
     '-m',

@@ -10,5 +10,11 @@ export function dashboardLocation(
   protocol: 'http' | 'https',
 ): string | null {
   if (dashboardPort === undefined || hostName(host) !== DASHBOARD_NAME) return null;
-  return `${protocol}://${DASHBOARD_NAME}:${dashboardPort}${target.startsWith('/') ? target : '/'}`;
+  const path = target.startsWith('/') ? target : '/';
+  return `${asksForHttps(path) ? 'https' : protocol}://${DASHBOARD_NAME}:${dashboardPort}${path}`;
+}
+
+/** Only the dashboard's page asks for a password. `/?plain` is for a browser that cannot get past a certificate warning. */
+export function asksForHttps(target: string): boolean {
+  return /^\/(?:\?(?!plain$)|$)/.test(target);
 }

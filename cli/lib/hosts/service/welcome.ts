@@ -47,8 +47,8 @@ export async function prepareWelcome(
   const https = await secureLink(api, url, 'this-host');
   return {
     runtime: ownIn(stacks),
-    dashboard: `${base}/`,
-    sign_in: link && url,
+    dashboard: new URL('/', https?.url ?? url).href,
+    sign_in: link && (https?.url ?? url),
     https,
     ...(tunnel && { tunnel }),
   };
@@ -70,10 +70,10 @@ export function printWelcome(
   printFindings(screen, findings);
   screen.line();
   if (tunnel !== undefined) screen.lines([...tunnelLines(tunnel), '']);
-  screen.line(`Dashboard: ${new URL('/', https?.url ?? dashboard).href}`);
+  screen.line(`Dashboard: ${dashboard}`);
   if (link === null) screen.line('For a sign-in link, run: kith dashboard');
   else {
-    screen.line(`Sign in:   ${https?.url ?? link}`);
+    screen.line(`Sign in:   ${link}`);
     screen.line('The link works once, within five minutes. For another, run: kith dashboard');
   }
   if (https !== null) screen.lines(['', ...warningLines(https)]);
