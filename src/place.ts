@@ -29,7 +29,7 @@ export function multiaddrOfPlace({ host, port }: Place): string {
 }
 
 export function isLoopback(host: string): boolean {
-  return host === '::1' || host === 'localhost' || host.startsWith('127.');
+  return host === '::1' || host === 'localhost' || /^127\.[\d.]+$/.test(host);
 }
 
 /** Drops loopback multiaddrs, unless there are no others, as on a host without a network. */

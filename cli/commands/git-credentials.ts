@@ -1,5 +1,6 @@
 import { type Command } from '../lib/line/command.ts';
 import { GLOBAL_FLAGS } from '../lib/line/specs.ts';
+import { isOnLoopback } from '../lib/api/endpoint.ts';
 import { readLogins, readAgentToken } from '../lib/api/logins.ts';
 import { parseArgs } from '../lib/line/parse-args.ts';
 import { readAll } from '../lib/line/prompt.ts';
@@ -42,7 +43,7 @@ async function answerGit(words: readonly string[], world: World): Promise<number
  * Uses the local agent's token only if `git:remote` configured its data directory. Otherwise uses the saved login for
  * exactly this host, then KITH_TOKEN. This keeps a stored token from reaching the wrong host.
  */
-function findToken(base: string, data: string | null, { env, stderr }: World): string | null {
+function findToken(base: string, data: string | null, { env, stdout, stderr }: World): string | null {
   if (data !== null) return readAgentToken(data);
   const login = readLogins(env).hosts[base];
   if (login?.isTlsOnly === true) {
@@ -51,9 +52,13 @@ function findToken(base: string, data: string | null, { env, stderr }: World): s
     );
     return null;
   }
-  if (login?.pin !== undefined && base.startsWith('http:'))
+  if (login?.pin !== undefined && base.startsWith('http:') && !isOnLoopback(base)) {
     stderr.write(
-      'This remote sends your token unencrypted. To use TLS, run `kith git:remote` in this repository. Add `--remote NAME` if the remote is not named kith\n',
+      'Your login uses TLS, but this remote would send the token unencrypted. Run `kith git:remote` in this repository. Add `--remote NAME` if the remote is not named kith\n',
     );
+    // Otherwise git would ask the user for the token, and send it.
+    stdout.write('quit=1\n');
+    return null;
+  }
   return login?.token ?? (env['KITH_TOKEN'] || null);
 }

@@ -1,6 +1,7 @@
 import { NO_DEADLINE, run, type RunError } from '../../outside/run.ts';
+import { formatPlace } from '../../src/place.ts';
 import { connectionError } from '../lib/api/connection-error.ts';
-import { type Endpoint, parseHost } from '../lib/api/endpoint.ts';
+import { type Endpoint, isOnLoopback, parseHost, placeOf } from '../lib/api/endpoint.ts';
 import { entranceAt, savedEntrances } from '../lib/api/known-clusters.ts';
 import { askHealth, PeerFinder } from '../lib/api/peer-finder.ts';
 import { endpointOfRemote } from '../lib/api/remote-cluster.ts';
@@ -39,10 +40,12 @@ async function transport(words: readonly string[], world: World): Promise<number
     world.stderr.write(
       `Another remote also has an app "${own.app}". To run a kith command on this one, add --remote ${remote}\n`,
     );
-  if (found.kind === 'unix' || (found.ca === undefined && found.base === origin))
-    return runGit([`remote-${protocol.slice(0, -1)}`, remote, url], {});
+  if (found.kind === 'unix' || (found.ca === undefined && found.base === origin)) {
+    await using direct = await openGitWay({ base: origin }, world.env);
+    return await runGit([...direct.settings, `remote-${protocol.slice(0, -1)}`, remote, url], {});
+  }
   let failure: Error | undefined;
-  await using way = await openGitWay(found, (error) => (failure = error));
+  await using way = await openGitWay(found, world.env, (error) => (failure = error));
   const settings = [...way.settings, ...credentialSettings({ endpoint: found }, way.origin)];
   const status = await runGit(
     [...settings, `remote-${way.origin.split(':')[0]}`, remote, `${way.origin}${pathname}`],
@@ -56,7 +59,9 @@ async function transport(words: readonly string[], world: World): Promise<number
 
 /** The remote's own address, unless its cluster has moved on from there. */
 async function firstChoice(remote: KithRemote | undefined, origin: string, world: World): Promise<Endpoint> {
-  const own = parseHost(origin, world.env);
+  // The bare address also finds a pinned login.
+  const isTls = origin.startsWith('https:') && !isOnLoopback(origin);
+  const own = parseHost(isTls ? formatPlace(placeOf(origin)) : origin, world.env);
   const logins = savedEntrances(world.env);
   const atAddress = entranceAt(origin, logins);
   const id = remote?.noted?.origin === origin ? remote.noted.id : atAddress?.id;

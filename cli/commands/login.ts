@@ -26,12 +26,13 @@ export default defineCommand({
     fingerprint: { value: 'SHA256', summary: "log in only if the cluster's CA has this fingerprint" },
   },
   details:
-    "Prompts for a token (or reads it from stdin), verifies it and saves it. The login uses TLS and pins the cluster's CA, unless the address begins with http:// or the peer offers no TLS. Later commands use that peer, and fall back to other peers in the cluster if it does not respond. Create a token in the dashboard, or with `kith tokens:create` on a host. To return to a cluster, log in again and leave the token empty, which keeps the saved one. After the cluster has replaced its CA, also pass --fingerprint.",
+    "Prompts for a token (or reads it from stdin), verifies it and saves it. The login uses TLS and pins the cluster's CA, unless the address begins with http://. Later commands use that peer, and fall back to other peers in the cluster if it does not respond. Create a token in the dashboard, or with `kith tokens:create` on a host. To return to a cluster, log in again and leave the token empty, which keeps the saved one. After the cluster has replaced its CA, also pass --fingerprint.",
   examples: ['kith login 10.0.0.2:5001', 'kith login 10.0.0.2:5001 < token'],
   async run(context) {
     const { screen, args, flags, world } = context;
     const typed = args.host ?? context.namedHost;
-    const asked = args.host === undefined ? baseOf(context.endpoint) : parseBase(args.host);
+    const current = args.host ?? baseOf(context.endpoint);
+    const asked = parseBase(typed ?? current);
     const saved = readLogins(world.env);
     const pinned = findPinned(asked, saved);
     const wish = {

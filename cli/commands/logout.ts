@@ -1,7 +1,7 @@
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { findPinned } from '../lib/api/choose-pin.ts';
-import { parseBase } from '../lib/api/endpoint.ts';
+import { parseBase, tlsBase } from '../lib/api/endpoint.ts';
 import { readLogins, writeLogins } from '../lib/api/logins.ts';
 
 export default defineCommand({
@@ -12,11 +12,16 @@ export default defineCommand({
   async run(context) {
     const { screen, args, world, endpoint } = context;
     const saved = readLogins(world.env);
-    const named = args.host ?? (endpoint.kind === 'http' ? endpoint.base : saved.default);
+    const named =
+      args.host ?? (endpoint.kind === 'http' ? (context.namedHost ?? endpoint.base) : saved.default);
     const asked = named === null ? null : parseBase(named);
     // A pinned login also covers the other peers of its cluster.
     const base =
-      asked === null || Object.hasOwn(saved.hosts, asked) ? asked : (findPinned(asked, saved)?.base ?? asked);
+      asked === null
+        ? null
+        : ([asked, tlsBase(asked)].find((each) => Object.hasOwn(saved.hosts, each)) ??
+          findPinned(asked, saved)?.base ??
+          asked);
     if (base === null || !Object.hasOwn(saved.hosts, base)) {
       throw new CliError(
         base === null ? 'You are not logged in anywhere' : `You are not logged in to ${base}`,

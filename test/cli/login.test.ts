@@ -13,6 +13,7 @@ import { serveOnePort } from '../../agent/api/one-port.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { peerOf } from './resources.ts';
 import { fakeWorld, runKith } from './run-kith.ts';
+import { parseHost } from '../../cli/lib/api/endpoint.ts';
 import { runCli } from '../../cli/lib/line/run-cli.ts';
 import { successorMark } from '../../src/lib/names/successor-mark.ts';
 
@@ -22,7 +23,7 @@ async function pairOf(ca: PemPair) {
 }
 
 /** An API port that speaks HTTP and TLS as an agent's does, and records how each token arrived. */
-async function stage(peers: readonly unknown[] = []) {
+async function stage(peers: readonly unknown[] = [], address = '127.0.0.1') {
   const home = await tempDir();
   const ca = await createClusterCa();
   const state = { pair: (await pairOf(ca)) as Awaited<ReturnType<typeof pairOf>> | null, peers, ca };
@@ -43,7 +44,7 @@ async function stage(peers: readonly unknown[] = []) {
     log: pino({ enabled: false }),
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const host = `${address}:${(server.address() as AddressInfo).port}`;
   return {
     host,
     home: home.path,
@@ -78,7 +79,7 @@ test('a login uses TLS and shows the fingerprint, and so does every way to name 
   expect(peer.seen()).toEqual(['tls secret', 'tls other']);
 });
 
-test('http:// and KITH_HOST without a login keep using plain HTTP, until a login names no protocol', async () => {
+test('on loopback, http:// and KITH_HOST without a login keep using plain HTTP, until a login names no protocol', async () => {
   await using peer = await stage();
   expect(await peer.kith('apps', '', { KITH_HOST: peer.host, KITH_TOKEN: 'secret' })).toMatchObject({
     status: 0,
@@ -112,12 +113,54 @@ test('at a terminal, Enter returns to a cluster with its saved token, unless the
   expect(peer.seen()).toEqual([]);
 });
 
-test('a login warns and uses HTTP if the peer offers no TLS', async () => {
-  await using peer = await stage();
+/** It leads to loopback without looking like it. */
+const FAR = '0.0.0.0';
+
+test('a bare address means TLS, and the refusal of its certificate names steps that work in CI', async () => {
+  await using peer = await stage([], FAR);
+  const env = { KITH_HOST: peer.host, KITH_TOKEN: 'secret' };
+  for (const { status, stderr } of [
+    await peer.kith('apps', '', env),
+    await peer.kith(`apps --host ${peer.host}`, '', env),
+  ])
+    expect([status, stderr]).toEqual([1, expect.stringContaining(`kith login ${peer.host} --fingerprint`)]);
+  expect(peer.seen()).toEqual([]);
+  expect((await peer.kith(`login --fingerprint ${peer.fingerprint}`, 'secret', env)).status).toBe(0);
+  expect((await peer.kith('apps', '', env)).status).toBe(0);
+  expect(peer.seen()).toEqual(['tls secret']);
+  expect((await peer.kith('logout', '', env)).status).toBe(0);
+});
+
+test('a name that begins like a loopback address means TLS', () => {
+  expect(parseHost('127.example.com', { HOME: '/nowhere' })).toMatchObject({
+    base: 'https://127.example.com:5001',
+  });
+});
+
+test('a login with http:// stays plain, but its bare address means TLS', async () => {
+  await using peer = await stage([], FAR);
+  await peer.kith(`login http://${peer.host}`);
+  expect((await peer.kith('apps')).status).toBe(0);
+  expect(peer.seen()).toEqual(['plain secret']);
+  expect((await peer.kith(`apps --host ${peer.host}`)).status).toBe(0);
+  expect(peer.seen()).toEqual(['tls secret']);
+});
+
+test('a login at a bare address never falls back to plain HTTP', async () => {
+  await using peer = await stage([], FAR);
   peer.state.pair = null;
   const login = await peer.kith(`login ${peer.host}`);
-  expect(login).toMatchObject({ status: 0, stderr: expect.stringContaining('does not offer TLS') });
-  expect(peer.seen()).toEqual(['plain secret']);
+  expect(login).toMatchObject({ status: 1, stderr: expect.stringContaining(`http://${peer.host}`) });
+  expect(peer.seen()).toEqual([]);
+});
+
+test('git gets no token of a login with TLS for a plain remote, and does not ask for one', async () => {
+  await using peer = await stage([], FAR);
+  await peer.kith(`login ${peer.host}`);
+  expect(await peer.kith('git:credentials get', `protocol=http\nhost=${peer.host}\n`)).toMatchObject({
+    stdout: 'quit=1\n',
+    stderr: expect.stringContaining('kith git:remote'),
+  });
 });
 
 test('a pinned login never goes back to HTTP until the user logs out', async () => {

@@ -102,7 +102,7 @@ test('login verifies a token and saves it for the peer; logout removes it', asyn
   expect((await remotely(['peers'], { KITH_HOST: ash.api })).status).not.toBe(0);
 });
 
-test('after a login, commands and git send nothing unencrypted, and links still begin with http', async () => {
+test('after a login, commands and git send nothing unencrypted', async () => {
   const firstBytes = new Set<number | undefined>();
   const relay = createServer((near) => {
     const far = connect(Number(new URL(ash.api).port), '127.0.0.1');
@@ -111,11 +111,14 @@ test('after a login, commands and git send nothing unencrypted, and links still 
   });
   await once(relay.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void relay.close());
-  const host = `127.0.0.1:${(relay.address() as AddressInfo).port}`;
+  // This address leads to loopback without looking like it.
+  const host = `0.0.0.0:${(relay.address() as AddressInfo).port}`;
+  const script = { KITH_HOST: host, KITH_TOKEN: ash.token };
+  expect((await remotely(['apps'], script)).stderr).toContain(`kith login ${host} --fingerprint`);
   const { stderr } = must(await remotely(['login', host], {}, ash.token));
   expect(stderr).toContain(/CA fingerprint: +(\S+)/.exec(await ash.kith(['cluster']))?.[1]);
   const made = must(await remotely(['apps:create', 'pinned', '--json'], { KITH_HOST: host }));
-  expect(JSON.parse(made.stdout).git_url).toBe(`http://${host}/pinned.git`);
+  expect(JSON.parse(made.stdout).git_url).toBe(`https://${host}/pinned.git`);
   const folder = join(cluster.dir, 'pinned');
   must(await remotely(['git:clone', 'pinned', folder], { KITH_HOST: host }));
   writeFileSync(join(folder, 'Procfile'), 'worker: sleep 999\n');
@@ -127,6 +130,9 @@ test('after a login, commands and git send nothing unencrypted, and links still 
   ])
     must(await run('git', line.split(' '), { cwd: folder, env }));
   expect(await ash.kith(['releases', '-a', 'pinned'])).toContain('Deploy');
+  expect((await run('git', ['remote', '-v'], { cwd: folder })).stdout).toContain(
+    `https://${host}/pinned.git`,
+  );
   const TLS_HANDSHAKE = 0x16;
   expect([...firstBytes]).toEqual([TLS_HANDSHAKE]);
   expect(must(await remotely(['logout', host], {})).stdout).toBe(`Logged out of ${host}\n`);

@@ -298,7 +298,7 @@ test(
     const tryPorts = async (): Promise<Record<string, string>> => {
       const [command, ...words] = inNetwork(laptop, agentLauncher());
       const env = {
-        KITH_HOST: `192.168.77.1:${new URL(agent.ready.api).port}`,
+        KITH_HOST: `http://192.168.77.1:${new URL(agent.ready.api).port}`,
         KITH_TOKEN: readFileSync(agent.token, 'utf8').trim(),
       };
       const { stdout, stderr } = await run(command, [...words, ...tryWords({ only: ['ports'] }), '--json'], {

@@ -1,3 +1,5 @@
+import { bareHost } from '../../../src/lib/outside/ip-address.ts';
+import { isLoopback } from '../../../src/place.ts';
 import { randomInt } from 'node:crypto';
 import { PlatformError } from '../../../src/errors.ts';
 import { isoTime } from '../../../src/api/time.ts';
@@ -182,13 +184,13 @@ export function mustServeNobody({ api }: ApiRequest, app: App): void {
 
 /** The app resource, with URLs that work for this request's client. */
 export function presentApp(request: ApiRequest, app: App): AppResource {
-  const { api, baseUrl } = request;
+  const { api } = request;
   const urls = {
     web: api.webUrl(app),
     local: api.localUrl(app),
     best: api.bestUrl(app),
     direct: directUrl(app, api.localPeer.view(), api.localPeer.peers()),
-    git: `${baseUrl}/${app.name}.git`,
+    git: `${gitOrigin(request)}/${app.name}.git`,
   };
   return appAsGiven(appResource(app, urls, teamRef(api.localPeer.view())), request.given(app));
 }
@@ -196,4 +198,11 @@ export function presentApp(request: ApiRequest, app: App): AppResource {
 export function freshAppName(): string {
   const random = (): number => randomInt(2 ** 32) / 2 ** 32;
   return randomAppName([random(), random(), random()]);
+}
+
+/** Git sends a token, so it stays on TLS even if the client asks for plain links. */
+function gitOrigin({ baseUrl, message }: ApiRequest): string {
+  const { hostname, port } = new URL(baseUrl);
+  const isTls = 'encrypted' in message.socket && port !== '' && !isLoopback(bareHost(hostname));
+  return isTls ? baseUrl.replace(/^http:/, 'https:') : baseUrl;
 }

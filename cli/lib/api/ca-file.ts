@@ -27,7 +27,7 @@ export function writeCaFile(file: string, ca: string, others: readonly (string |
   });
 }
 
-function readCertificates(file: string | undefined): readonly string[] {
+export function readCertificates(file: string | undefined): readonly string[] {
   if (file === undefined || file === '') return [];
   try {
     return decodeText(readWhole(file)).match(CERTIFICATE) ?? [];

@@ -1,8 +1,8 @@
 import { CliError, UsageError } from '../line/cli-error.ts';
 import type { Screen } from '../print/screen.ts';
 import { askOffer, fingerprintOf, type Offer } from './cluster-tls.ts';
-import { connectionError } from './connection-error.ts';
-import { placeOf } from './endpoint.ts';
+import { connectionError, noTlsHint } from './connection-error.ts';
+import { isOnLoopback, placeOf, tlsBase } from './endpoint.ts';
 import { hasPeerAt, type Logins } from './logins.ts';
 
 /** A saved login with TLS, and its address. */
@@ -55,9 +55,9 @@ export async function choosePin(wish: Wish, screen: Screen): Promise<Choice> {
       hint: `If its agent has just started, try again. To log in without that certificate, first run \`kith logout ${new URL(pinned.base).host}\``,
     });
   }
-  if (offer.tag === 'other') return { base: `https://${label}` };
-  screen.warn(`${label} does not offer TLS. Your token and config vars will cross the network unencrypted`);
-  return { base };
+  if (offer.tag === 'other') return { base: tlsBase(base) };
+  if (isOnLoopback(base)) return { base };
+  throw new CliError(`${label} does not offer TLS, so the token was not sent`, { hint: noTlsHint(base) });
 }
 
 function mustMatch(offer: Offer, fingerprint: string, label: string): void {

@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
+import { formatPlace } from '../../../src/place.ts';
 import { canBeHost } from '../hosts/must-be-host.ts';
 import { UNIT_FILE } from '../hosts/service/paths.ts';
 import { CliError, UnreachableError } from '../line/cli-error.ts';
-import { endpointLabel, type Endpoint } from './endpoint.ts';
+import { endpointLabel, placeOf, type Endpoint } from './endpoint.ts';
 
 const BY_ADDRESS = "Use the peer's IP address, such as 10.0.0.2:5001. `kith peers` lists all addresses";
 
@@ -14,6 +15,10 @@ const LOCAL_NETWORK =
 export function isLostConnection(error: unknown): boolean {
   const code = codeOf(error);
   return code === 'ECONNRESET' || code === 'EPIPE';
+}
+
+export function noTlsHint(base: string): string {
+  return `If its agent has just started, try again. To send your token unencrypted, as inside a VPN, write the address as http://${formatPlace(placeOf(base))}`;
 }
 
 /** Translates a connection failure into a message and hint for the user. */
@@ -48,10 +53,18 @@ export function connectionError(error: unknown, endpoint: Endpoint): CliError {
   }
   const host = label.replace(/^https:\/\//, '');
   const anew = `If you expect a new cluster there, run \`kith logout ${host}\` and log in again`;
-  if (endpoint.kind === 'http' && endpoint.ca !== undefined && /^(EPROTO$|ERR_SSL_)/.test(code)) {
-    const said = 'it no longer offers TLS, so the token was not sent';
-    return new UnreachableError(`Cannot reach the peer at "${label}": ${said}`, { hint: anew, cause });
+  if (endpoint.kind === 'http' && /^(EPROTO$|ERR_SSL_)/.test(code)) {
+    const isPinned = endpoint.ca !== undefined;
+    const said = `it ${isPinned ? 'no longer offers' : 'does not offer'} TLS, so the token was not sent`;
+    const hint = isPinned ? anew : noTlsHint(endpoint.base);
+    return new UnreachableError(`Cannot reach the peer at "${label}": ${said}`, { hint, cause });
   }
+  const address = endpoint.kind === 'http' ? formatPlace(placeOf(endpoint.base)) : label;
+  const logIn = `Log in with \`kith login ${address}\`. In CI, first run \`echo "$KITH_TOKEN" | kith login ${address} --fingerprint SHA256\`, with the fingerprint from \`kith cluster\` on a host`;
+  const unknownCa = [
+    'its certificate is from a CA that this computer does not trust, so the token was not sent',
+    "Set NODE_EXTRA_CA_CERTS to a file with that CA's certificate",
+  ] as const;
   // The fingerprint on offer is left out, because it must come from someone whom the user trusts.
   const replaced = `Kith replaces the CA after a host is stolen. Get the new fingerprint from your admin, or from \`kith cluster\` on a host. Then run \`kith login ${host} --fingerprint SHA256\`, which can keep your token`;
   const hints: Readonly<Record<string, readonly [said: string, hint: string]>> = {
@@ -73,8 +86,14 @@ export function connectionError(error: unknown, endpoint: Endpoint): CliError {
     ],
     SELF_SIGNED_CERT_IN_CHAIN: [
       "its certificate is signed by the cluster's CA, which this host does not trust",
-      `Log in with \`kith login ${host}\`, or set NODE_EXTRA_CA_CERTS to a file with the ca_cert from \`kith cluster --json\``,
+      `${logIn}\nOr set NODE_EXTRA_CA_CERTS to a file with the ca_cert from \`kith cluster --json\``,
     ],
+    DEPTH_ZERO_SELF_SIGNED_CERT: unknownCa,
+    UNABLE_TO_VERIFY_LEAF_SIGNATURE: unknownCa,
+    UNABLE_TO_GET_ISSUER_CERT_LOCALLY: unknownCa,
+    ERR_TLS_CERT_ALTNAME_INVALID: ['its certificate does not have this name or address', logIn],
+    CERT_HAS_EXPIRED: ['its certificate has expired', `Check the clocks of both computers. ${logIn}`],
+    CERT_NOT_YET_VALID: ['its certificate is not valid yet', `Check the clocks of both computers. ${logIn}`],
     OTHER_CA: [
       "its certificate is not from your cluster's CA, so the token was not sent",
       `${replaced}\n${anew}`,

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
-import type { Place } from '../../../src/place.ts';
+import { formatPlace, isLoopback, type Place } from '../../../src/place.ts';
 import { UsageError } from '../line/cli-error.ts';
-import { readLogins, type Logins, type KnownCluster, hasPeerAt } from './logins.ts';
+import { readLogins, type Login, type Logins, type KnownCluster, hasPeerAt } from './logins.ts';
 import type { World } from '../line/world.ts';
 
 /** How to reach a peer's API: over HTTP with a token, or through the local agent's Unix socket without one. */
@@ -46,7 +46,7 @@ export function resolveEndpoint(
   return saved === null ? local : parseHost(saved, env);
 }
 
-/** `10.0.0.2:5001`, `http://…`, `https://…` or `unix:/path`. */
+/** `10.0.0.2:5001`, `http://…`, `https://…` or `unix:/path`. A bare address means TLS, except on loopback. */
 export function parseHost(host: string, env: World['env']): Endpoint {
   if (host.startsWith('unix:')) {
     const path = host.slice('unix:'.length);
@@ -56,9 +56,24 @@ export function parseHost(host: string, env: World['env']): Endpoint {
   const saved = readLogins(env);
   const own = saved.hosts[base];
   const given = nonEmpty(env['KITH_TOKEN']);
-  if (own === undefined)
-    return learnedEndpoint(base, saved, given) ?? { kind: 'http', base, token: given ?? null };
-  const { token, pin, cluster } = own;
+  if (!hasProtocol(host) && !isOnLoopback(base)) return tlsEndpoint(base, saved, given);
+  if (own !== undefined) return loginEndpoint(base, own, given);
+  return learnedEndpoint(base, saved, given) ?? { kind: 'http', base, token: given ?? null };
+}
+
+/** Trusts the CA that a saved login knows for this address, or else the authorities that Node trusts. */
+function tlsEndpoint(plain: string, { hosts }: Logins, given: string | undefined): Endpoint {
+  const base = tlsBase(plain);
+  const [own, secure] = [hosts[plain], hosts[base]];
+  if (own?.pin !== undefined) return loginEndpoint(plain, own, given);
+  if (secure !== undefined) return loginEndpoint(base, secure, given);
+  if (own?.cluster !== undefined) return loginEndpoint(plain, { ...own, pin: own.cluster.ca }, given);
+  const login = own ?? Object.values(hosts).find(({ cluster }) => hasPeerAt(cluster, new URL(plain).host));
+  const ca = login?.cluster?.ca;
+  return { kind: 'http', base, token: given ?? login?.token ?? null, ...(ca === undefined ? {} : { ca }) };
+}
+
+function loginEndpoint(base: string, { token, pin, cluster }: Login, given: string | undefined): Endpoint {
   return {
     kind: 'http',
     base,
@@ -89,10 +104,23 @@ export function withoutOthers(endpoint: Endpoint): Endpoint {
   return alone;
 }
 
-/** The base URL of an API address, without a trailing slash. */
+export function hasProtocol(host: string): boolean {
+  return /^https?:\/\//.test(host);
+}
+
+export function isOnLoopback(base: string): boolean {
+  return isLoopback(placeOf(base).host);
+}
+
+/** The `https:` URL of the same host and port. */
+export function tlsBase(base: string): string {
+  return new URL(`https://${formatPlace(placeOf(base))}`).origin;
+}
+
+/** The base URL that names an API address and its login. It does not say whether to use TLS: `parseHost` does. */
 export function parseBase(host: string): string {
-  const text = /^https?:\/\//.test(host) ? host : `http://${host}`;
-  const hint = 'Examples: 10.0.0.2:5001, http://10.0.0.2:5001 or unix:/path/kith.sock';
+  const text = hasProtocol(host) ? host : `http://${host}`;
+  const hint = 'Examples: 10.0.0.2:5001, https://kith.example.com or unix:/path/kith.sock';
   if (!URL.canParse(text)) throw new UsageError(`Invalid peer address "${host}"`, hint);
   const url = new URL(text);
   if (url.pathname !== '/' || url.search !== '') throw new UsageError(`Invalid peer address "${host}"`, hint);

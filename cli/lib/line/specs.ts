@@ -53,7 +53,7 @@ export type ArgValues<A extends ArgSpecs> = {
 
 /** Flags that every command has. */
 export const GLOBAL_FLAGS = {
-  host: { value: 'HOST', summary: 'API address of a peer: 10.0.0.2:5001, http://…, unix:/path (KITH_HOST)' },
+  host: { value: 'HOST', summary: 'API address of a peer: 10.0.0.2:5001, a URL, unix:/path (KITH_HOST)' },
   data: { value: 'DIR', summary: 'data directory of the local agent (KITH_DATA)' },
   json: { kind: 'boolean', summary: 'print the API resource as JSON' },
   help: { kind: 'boolean', short: 'h', summary: 'show this help' },

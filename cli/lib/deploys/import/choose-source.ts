@@ -1,3 +1,5 @@
+import { parsePlace } from '../../../../src/place.ts';
+import { hasProtocol } from '../../api/endpoint.ts';
 import { UsageError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { DokkuSource } from './dokku/dokku-source.ts';
@@ -16,7 +18,8 @@ export async function chooseSource(
   context: Context,
   { from, caFile, words }: SourceChoice,
 ): Promise<{ readonly source: Source; readonly names: readonly string[] }> {
-  if (/^https?:\/\//.test(from)) return { source: await clusterSource(context, from, caFile), names: words };
+  if (hasProtocol(from) || parsePlace(from) !== null)
+    return { source: await clusterSource(context, from, caFile), names: words };
   if (caFile !== undefined) throw new UsageError('--from-ca applies only to another cluster');
   if (from === 'heroku') return { source: await herokuSource(context.world), names: words };
   if (from === 'dokku') {

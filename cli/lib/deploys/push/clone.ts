@@ -7,7 +7,7 @@ import { openGitWay } from './git-way.ts';
 /** Clones an app's repository from the peer at `base`. The caller must set the remote's URL, or remove it. */
 export async function clone(context: Context, base: string, app: string, folder: string): Promise<void> {
   const { world, remote, endpoint } = context;
-  await using way = await openGitWay(endpoint.kind === 'http' ? endpoint : { base });
+  await using way = await openGitWay(endpoint.kind === 'http' ? endpoint : { base }, world.env);
   const settings = [...way.settings, ...credentialSettings(context, way.origin)];
   const token = endpoint.kind === 'http' && endpoint.token !== null ? { KITH_TOKEN: endpoint.token } : {};
   const progress = world.stderr.isTTY === true ? '--progress' : '--quiet';

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { isOnLoopback, tlsBase } from '../../api/endpoint.ts';
 import { entranceAt, savedEntrances } from '../../api/known-clusters.ts';
 import { askHealth } from '../../api/peer-finder.ts';
 import { isClient } from '../../is-client.ts';
@@ -18,11 +19,15 @@ import { ownCommand } from './own-command.ts';
 import { shellQuote } from '../../print/quote.ts';
 
 /**
- * The `http://HOST:PORT` that git pushes to: the API in use, or the TCP address of the agent behind the Unix socket.
+ * The origin that git pushes to: the API in use, or the TCP address of the agent behind the Unix socket.
  * Prefers loopback for a local agent, because the host's address can change.
  */
 export async function gitBase(context: Context): Promise<string> {
-  if (context.endpoint.kind === 'http') return context.endpoint.base;
+  if (context.endpoint.kind === 'http') {
+    const { base, ca } = context.endpoint;
+    // The remote must stay on TLS without this login, and without the remote helper.
+    return ca === undefined || isOnLoopback(base) ? base : tlsBase(base);
+  }
   const peers = await context.api.get('/kith/peers');
   const address = peers.find((peer) => peer.self)?.addresses.api ?? null;
   if (address === null) {
@@ -52,11 +57,14 @@ export function gitUrl(base: string, app: string): string {
 export async function appRemotes(context: Context, app: string): Promise<readonly Remote[]> {
   if (context.site !== null) return [];
   const here = gitUrl(await gitBase(context), app);
+  // One port speaks both protocols.
+  const isHere = (url: string): boolean =>
+    url.replace(/^https:/, 'http:') === here.replace(/^https:/, 'http:');
   const isToPeer = (url: string): boolean => url.startsWith('http') && url.endsWith(gitUrl('', app));
   const remotes = await listRemotes(context.world);
-  const own = remotes.find(({ name, url }) => name === context.remote && url !== here && isToPeer(url));
+  const own = remotes.find(({ name, url }) => name === context.remote && !isHere(url) && isToPeer(url));
   const isOwnHere = own !== undefined && !(await isOfOtherCluster(context));
-  return remotes.filter((each) => each.url === here || (each === own && isOwnHere));
+  return remotes.filter((each) => isHere(each.url) || (each === own && isOwnHere));
 }
 
 /** With `--host`, a command can change another cluster's app that has the name of the remote's. */
@@ -107,7 +115,7 @@ const TRANSPORT = 'git-remote-kith';
 /** Since version 2.29, git also finds a remote helper among its aliases. */
 const OLD_GIT = /^git version (1\.|2\.(1?\d|2[0-8])\.)/;
 
-/** Enables the remote helper where git can find it. Otherwise the remote uses plain HTTP, without failover. */
+/** Enables the remote helper where git can find it. Otherwise git itself must trust the peer, and cannot fail over. */
 async function findOthers({
   world,
   remote,
@@ -116,7 +124,7 @@ async function findOthers({
   const folders = (world.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
   // Git for Windows ignores PATHEXT. It runs the script without an extension that npm and pnpm put beside the `.cmd`.
   const isOnPath = folders.some((folder) => existsSync(join(folder, TRANSPORT)));
-  // Only the helper keeps the token of a pinned login on TLS.
+  // Only the helper knows the CA of a pinned login.
   const isPinned = endpoint.kind === 'http' && endpoint.ca !== undefined;
   // The client may be on the PATH of some shells only, as with nvm.
   const needsAlias = isClient() || (!isOnPath && isPinned);

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { decodeText } from '../../../../../src/lib/text/decode-text.ts';
-import { parseBase, parseHost } from '../../../api/endpoint.ts';
+import { hasProtocol, parseBase, parseHost } from '../../../api/endpoint.ts';
 import { UsageError } from '../../../line/cli-error.ts';
 import { readWhole } from '../../../line/read-whole.ts';
 import type { World } from '../../../line/world.ts';
@@ -14,12 +14,12 @@ export async function clusterAccess(
 ): Promise<PlatformAccess> {
   const base = parseBase(from);
   const label = new URL(base).host;
-  const found = parseHost(base, { ...env, KITH_TOKEN: undefined });
+  const found = parseHost(from, { ...env, KITH_TOKEN: undefined });
   const saved = found.kind === 'http' ? found : { base, token: null, ca: undefined };
   const token = env['KITH_FROM_TOKEN']?.trim() || saved.token;
   const loginHint = 'Run `kith tokens:create USER` in that cluster, and set KITH_FROM_TOKEN';
   if (token === null) throw new UsageError(`No token found for "${label}"`, loginHint);
-  if (caFile !== undefined && !base.startsWith('https:'))
+  if (caFile !== undefined && hasProtocol(from) && !base.startsWith('https:'))
     throw new UsageError('--from-ca needs an https:// address');
   const ca = caFile === undefined ? saved.ca : readCa(resolve(cwd, caFile));
   return {

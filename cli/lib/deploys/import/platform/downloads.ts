@@ -96,7 +96,8 @@ async function* gitArchive(
   };
   const settings = ['--config-env=http.extraHeader=LOGIN_HEADER', '-c', 'http.followRedirects=false'];
   // A pinned login has an address with `http:`, but must use TLS.
-  await using way = ca !== undefined && url.startsWith('http:') ? await openGitWay(access.endpoint) : null;
+  await using way =
+    ca !== undefined && url.startsWith('http:') ? await openGitWay(access.endpoint, world.env) : null;
   const from = way === null ? url : `${way.origin}${new URL(url).pathname}`;
   await text(programOutput('git', [...settings, 'clone', '--bare', '--quiet', '--', from, repo], env));
   const git = (...args: string[]): AsyncIterable<Buffer> =>
