@@ -3,6 +3,9 @@ import type { AppId, PromotionId } from '../../src/ids.ts';
 import { as, letIn, tokenFor } from './callers.ts';
 import { at, startApi } from './harness.ts';
 import type { Harness } from './harness.ts';
+import { mustFindApp } from '../../src/api/app.ts';
+import { withInherited } from '../../src/ledger/pipelines/review-rules.ts';
+import { LOCKED_LOGIN } from '../../src/ledger/traffic/locked-login.ts';
 
 /** `shop-staging` has code, `shop` has none; both are in the pipeline `shop`. */
 async function pipelined(api: Harness): Promise<string> {
@@ -189,4 +192,44 @@ test('view access to a pipeline does not allow adding apps, creating review apps
   letIn(api, source.app.id as AppId, 'eve@example.com', ['deploy']);
   expect(await eve('POST', '/pipeline-promotions', promotion)).toMatchObject({ status: 201 });
   expect(await eve('POST', '/pipeline-couplings', couple)).toMatchObject({ status: 201 });
+});
+
+/** `preview` is in the review stage. Staging has a login, and production has lists of networks. */
+async function guardedPreview(api: Harness) {
+  const pipeline = await pipelined(api);
+  await api.call('POST', '/apps', { name: 'preview' });
+  await api.call('POST', '/pipeline-couplings', { app: 'preview', pipeline, stage: 'review' });
+  const set = (app: string, rules: object) => api.call('PATCH', `/kith/apps/${app}/routing`, { rules });
+  await set('shop-staging', { 'basic-auth:ada': 'a', exempt: '/health', timeout: '5m' });
+  await set('shop', { 'basic-auth:bob': 'b', allow: 'home', deny: '10.0.0.1' });
+  const applied = () => {
+    const view = api.localPeer.view();
+    return Object.fromEntries(withInherited(view, mustFindApp(view, 'preview')).routing);
+  };
+  return { set, applied };
+}
+
+test("a review app has its pipeline's access rules unless it has its own, and shows no hash", async () => {
+  await using api = await startApi();
+  const { set, applied } = await guardedPreview(api);
+  const hash = expect.stringContaining('$scrypt$');
+  expect(applied()).toEqual({ 'basic-auth:ada': hash, exempt: '/health', allow: 'home', deny: '10.0.0.1' });
+  const { body } = await api.call('GET', '/kith/apps/preview/routing/hashes');
+  expect(body).toMatchObject({ inherited: ['login', 'allow', 'deny'] });
+  expect(JSON.stringify(body)).not.toContain('scrypt');
+  await set('preview', { 'basic-auth:eve': 'e', allow: '10.0.0.0/8', deny: '10.0.0.2' });
+  expect(applied()).toEqual({ 'basic-auth:eve': hash, allow: '10.0.0.0/8', deny: '10.0.0.2,10.0.0.1' });
+  expect((await set('preview', { 'basic-auth:eve': null })).body).not.toHaveProperty('warnings');
+});
+
+test.for(['apps', 'pipeline', 'coupling'])('a review app stays closed without its %s', async (what) => {
+  await using api = await startApi();
+  const { applied } = await guardedPreview(api);
+  const coupling = at((await api.call('GET', '/apps/preview/pipeline-couplings')).body, 'id');
+  if (what === 'apps') for (const app of ['shop-staging', 'shop']) await api.call('DELETE', `/apps/${app}`);
+  else await api.call('DELETE', what === 'pipeline' ? '/pipelines/shop' : `/pipeline-couplings/${coupling}`);
+  expect(applied()).toEqual({ [LOCKED_LOGIN.key]: LOCKED_LOGIN.hash, allow: 'home', deny: '10.0.0.1' });
+  expect((await api.call('GET', '/kith/apps/preview/routing')).body).toMatchObject({
+    notes: [expect.stringContaining('Nobody can sign in')],
+  });
 });

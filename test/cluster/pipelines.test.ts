@@ -259,6 +259,10 @@ test(
     await answers(ash, 'shop-pr-12', /^shop-redder/);
     expect(await ash.call(`/pipelines/${pipeline}/review-apps`)).toHaveLength(1);
     expect(await ash.call('/apps/shop-pr-12/config-vars')).toMatchObject({ MORE: 'yes', TOKEN: 'none' });
+    await ash.kith(['routing:set', 'basic-auth:ada=secret', '-a', 'shop-staging']);
+    expect((await birch.request('shop-pr-12')).status).toBe(401);
+    await ash.kith(['routing:unset', 'basic-auth:ada', '-a', 'shop-staging']);
+    await answers(birch, 'shop-pr-12', /^shop-redder/);
     await birch.call(`/review-apps/${made.id}`, { method: 'DELETE' });
     expect(await birch.call(`/review-apps/${made.id}`)).toMatchObject({ status: 'deleted', app: null });
   },

@@ -29,9 +29,11 @@ import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { isPortRule } from '../../../src/ledger/traffic/web-ports-of.ts';
-import { wayNotes, wayResources } from '../../../src/api/ways/way-resources.ts';
+import { namesFor, wayNotes, wayResources } from '../../../src/api/ways/way-resources.ts';
 import { openings } from '../../../src/ledger/traffic/openings.ts';
 import { mustLeadOutside } from '../must-lead-outside.ts';
+import { inheritedBy, withInherited } from '../../../src/ledger/pipelines/review-rules.ts';
+import type { App } from '../../../src/ledger/apps/app-types.ts';
 
 /** Each takes 50 ms to hash. */
 const PASSWORDS_AT_ONCE_MAX = 50;
@@ -56,9 +58,13 @@ function shown(request: ApiRequest, hasHashes: boolean): RoutingResource {
   const { api, caller } = request;
   const [view, app, peers] = [request.view(), request.app(), api.localPeer.peers()];
   const routing = routingResource(view, app, api.hostDomain, hasHashes);
+  const inherited = inheritedBy(view, app).map(
+    ({ rule, from }) =>
+      `As a review app, "${app.name}" has the ${rule === 'login' ? rule : `rule ${rule}`} of ${namesFor(caller)(from)}`,
+  );
   return {
     ...routing,
-    notes: [...wayNotes(view, app, caller, peers), ...routing.notes],
+    notes: [...inherited, ...wayNotes(view, app, caller, peers), ...routing.notes],
     ways_in: wayResources(view, app, caller, peers),
   };
 }
@@ -100,9 +106,11 @@ async function update(
   for (const { key, value } of parsed)
     changes[key] = value === null ? null : await storedValue(request, key, value);
   const { id, name, routing: before } = request.app();
+  const applied = (): App['routing'] => withInherited(request.view(), request.app()).routing;
+  const appliedBefore = applied();
   await request.command({ type: 'routing.set', app: id, changes });
   for (const guest of guests) await request.command({ type: 'routing.set', ...guest });
-  const warnings = openings(name, before, request.app().routing);
+  const warnings = openings(name, appliedBefore, applied());
   const absent = Object.keys(changes).filter((key) => changes[key] === null && !before.has(key));
   return ok({
     ...shown(request, false),

@@ -24,7 +24,8 @@ export function printRouting(screen: Screen, app: string, routing: RoutingResour
   );
   screen.line();
   const names = routing.private_suffixes.map((suffix) => `${app}.${suffix}`);
-  const reach = 'allow' in routing.rules ? 'answer the allowed networks' : 'are public';
+  const hasAllow = 'allow' in routing.rules || routing.inherited?.includes('allow') === true;
+  const reach = hasAllow ? 'answer the allowed networks' : 'are public';
   screen.line(
     names.length === 0
       ? `All hostnames ${reach}. To keep the default ones at home, an admin runs \`kith cluster:set private-names=on\`.`

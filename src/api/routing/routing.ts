@@ -1,6 +1,6 @@
 import type { App } from '../../ledger/apps/app-types.ts';
 import { privateSuffixes } from '../../ledger/https/private-names.ts';
-import { appOfRule } from '../../ledger/traffic/routing-rules.ts';
+import { appOfRule, rulesOfKind } from '../../ledger/traffic/routing-rules.ts';
 import { STOPPED_REUSE } from '../../ledger/traffic/stopped-reuse.ts';
 import type { View } from '../../ledger/view.ts';
 import { exactDuration } from '../../lib/text/duration.ts';
@@ -12,6 +12,8 @@ import type { WayInResource } from '../ways/way-resources.ts';
 import { idleRules } from '../idle-settings.ts';
 import { hasLogin } from '../../ledger/traffic/openings.ts';
 import { isBelow } from '../../network/routing/gate/paths.ts';
+import { inheritedBy, withInherited, type AccessRule } from '../../ledger/pipelines/review-rules.ts';
+import { LOCKED_LOGIN, unlockHint } from '../../ledger/traffic/locked-login.ts';
 
 export type RoutingResource = {
   /** The rules that are set, as `PATCH` takes them. Passwords are hidden. */
@@ -24,6 +26,8 @@ export type RoutingResource = {
   readonly private_suffixes: readonly string[];
   /** The rules of other apps that send requests to this one. */
   readonly from: readonly { readonly app: string; readonly key: string }[];
+  /** The rules that a review app has from the other apps of its pipeline. Absent if there are none. */
+  readonly inherited?: readonly AccessRule[];
   /** Effects of the rules that are easy to miss. */
   readonly notes: readonly string[];
   /** Older agents omit it. */
@@ -47,6 +51,8 @@ export function routingResource(
     key,
     key.startsWith('basic-auth:') && !hasHashes ? HIDDEN : shownValue(view, key, value),
   ]);
+  const inherited = [...new Set(inheritedBy(view, app).map(({ rule }) => rule))];
+  const applied = withInherited(view, app);
   return {
     rules: Object.fromEntries(shown.sort(([a], [b]) => (a < b ? -1 : 1))),
     buffering_default: currentSlug(app)?.wantsBuffering === true ? 'on' : 'off',
@@ -55,7 +61,8 @@ export function routingResource(
     from: liveApps(view).flatMap(({ name, routing }) =>
       [...routing].filter((rule) => appOfRule(...rule) === app.id).map(([key]) => ({ app: name, key })),
     ),
-    notes: [...notesOf(app), ...pathNotes(view, app)],
+    ...(inherited.length > 0 && { inherited }),
+    notes: [...notesOf(applied), ...lockNotes(app), ...pathNotes(view, applied)],
   };
 }
 
@@ -97,4 +104,11 @@ function* pathNotes(view: View, { name, routing }: App): Generator<string> {
     if (routing.has('allow') && !other.routing.has('allow'))
       yield `${key} answers only the allowed networks of "${name}"`;
   }
+}
+
+function lockNotes({ name, routing }: App): readonly string[] {
+  return routing.get(LOCKED_LOGIN.key) === LOCKED_LOGIN.hash &&
+    rulesOfKind(routing, 'basic-auth').length === 1
+    ? [`Nobody can sign in, because "${name}" has lost its earlier login. ${unlockHint(name)}`]
+    : [];
 }

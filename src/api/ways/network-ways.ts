@@ -9,6 +9,7 @@ import { currentSlug } from '../../ledger/releases/current-release.ts';
 import { hasLogin } from '../../ledger/traffic/openings.ts';
 import { otherPorts } from '../../ledger/traffic/web-ports-of.ts';
 import type { View } from '../../ledger/view.ts';
+import { withInherited } from '../../ledger/pipelines/review-rules.ts';
 
 export type Guard = 'login' | 'allow';
 
@@ -37,7 +38,8 @@ const WEB = 'web' as ProcessType;
 /** Lower ports belong to SSH, mail and DNS. */
 const WEB_PORT_MIN = 80;
 
-export function networkWays(view: View, app: App, peers: readonly PeerStatus[]): readonly NetworkWay[] {
+export function networkWays(view: View, stored: App, peers: readonly PeerStatus[]): readonly NetworkWay[] {
+  const app = withInherited(view, stored);
   const { routing, group } = app;
   const skips = guardOf(app, otherPorts(routing));
   const neighbours = neighboursOf(view, app);

@@ -74,6 +74,6 @@ function rootNotes(view: View, app: App, nameOf: NameOf): readonly string[] {
   return [`"${app.name}" ${found}. ${effect}`];
 }
 
-function namesFor(reader: Actor): NameOf {
+export function namesFor(reader: Actor): NameOf {
   return (app) => (mayView(reader, app) ? `"${app.name}"` : 'another app');
 }

@@ -16,6 +16,7 @@ import { unbackedLinks, type Link } from './links.ts';
 import { actorOf, mayOperate, permissionsOn } from './permissions.ts';
 import { routingDrafts } from '../traffic/decide-routing.ts';
 import { withoutApps } from '../traffic/routing-rules.ts';
+import { keepReviewsClosed } from '../pipelines/keep-reviews-closed.ts';
 
 const GROUP_NAME_LENGTH_MAX = 63;
 
@@ -85,7 +86,10 @@ export function guestDrafts(
   const hosts = links.filter(({ tag }) => tag === 'routing').map(({ host }) => host.id);
   drafts.push(...routingDrafts(on.state, withoutApps(on.app.routing, hosts)));
   if (links.some(({ tag }) => tag === 'pipeline'))
-    drafts.push({ parents: headsOf(on.state.coupling), body: { kind: 'coupling.set', app, coupling: null } });
+    drafts.push(...keepReviewsClosed(fold, ({ id }) => id === app), {
+      parents: headsOf(on.state.coupling),
+      body: { kind: 'coupling.set', app, coupling: null },
+    });
   return drafts;
 }
 

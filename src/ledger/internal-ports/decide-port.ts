@@ -11,6 +11,7 @@ import { RELEASE_TYPE } from '../releases/release-status.ts';
 import { numberFor, type InternalPortHolder } from './port-numbers.ts';
 import { PORT_NUMBER_MAX, PORT_NUMBER_MIN, type InternalPort } from './port-types.ts';
 import { isGuarded } from '../traffic/routing-rules.ts';
+import { withInherited } from '../pipelines/review-rules.ts';
 
 const PORTS_MAX = 20;
 
@@ -34,7 +35,7 @@ export function openInternalPort(
   if (type === RELEASE_TYPE) {
     refuse('invalid_params', 'it runs once, before each release', 'Choose a long-running process type');
   }
-  if (type === 'web' && isGuarded(app.routing)) {
+  if (type === 'web' && isGuarded(withInherited(fold.view, app).routing)) {
     const hint = `Use a service name (\`kith names:set -a APP\`), or remove the rules: see \`kith routing -a ${app.name}\``;
     refuse('conflict', "every dyno could then bypass the app's allowed networks and login", hint);
   }

@@ -20,6 +20,7 @@ import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
 import type { Release } from '../releases/release-types.ts';
 import { slugKey } from '../releases/type-images.ts';
 import { givenField } from '../given.ts';
+import { keepReviewsClosed } from './keep-reviews-closed.ts';
 
 const NAME_PATTERN = /^[a-z][a-z0-9-]{2,29}$/;
 const TARGETS_MAX = 100;
@@ -63,7 +64,10 @@ export function setPipeline(
 /** The pipeline's apps remain, but no longer belong to a pipeline. */
 export function removePipeline(fold: Fold, command: CommandOf<'pipeline.remove'>): readonly OpDraft[] {
   const { pipeline } = mustPipeline(fold, command.pipeline);
-  return [{ parents: [], body: { kind: 'pipeline.remove', pipeline: pipeline.id } }];
+  return [
+    ...keepReviewsClosed(fold, ({ coupling }) => coupling?.pipeline === pipeline.id),
+    { parents: [], body: { kind: 'pipeline.remove', pipeline: pipeline.id } },
+  ];
 }
 
 export function configurePipeline(
@@ -100,7 +104,12 @@ export function couple(fold: Fold, command: CommandOf<'coupling.set'>): readonly
   if (coupling !== null) mustPipeline(fold, coupling.pipeline);
   const is = app.coupling;
   if (coupling?.pipeline === is?.pipeline && coupling?.stage === is?.stage) return [];
-  return [{ parents: headsOf(state.coupling), body: { kind: 'coupling.set', app: app.id, coupling } }];
+  const keepsRole =
+    coupling?.pipeline === is?.pipeline && coupling?.stage !== 'review' && is?.stage !== 'review';
+  return [
+    ...keepReviewsClosed(fold, ({ id }) => id === app.id && !keepsRole),
+    { parents: headsOf(state.coupling), body: { kind: 'coupling.set', app: app.id, coupling } },
+  ];
 }
 
 /** Records a promotion of the source app's current release. Later releases of the source do not affect it. */

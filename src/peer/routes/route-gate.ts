@@ -1,4 +1,5 @@
 import { privateSuffixes } from '../../ledger/https/private-names.ts';
+import { withInherited } from '../../ledger/pipelines/review-rules.ts';
 import { isGuarded } from '../../ledger/traffic/routing-rules.ts';
 import type { RouteTable } from '../../network/routing/table.ts';
 import type { PeerState } from '../state.ts';
@@ -9,7 +10,10 @@ type GateFields = Pick<RouteTable, 'privateSuffixes' | 'dynoHosts' | 'guardedDyn
 export function gateFields(state: PeerState, hostDomain: string | null): GateFields {
   const { view } = state.fold;
   const guardedDynos = [...state.dynos.values()]
-    .filter(({ slot }) => isGuarded(view.apps.get(slot.app)?.routing ?? NO_RULES))
+    .filter(({ slot }) => {
+      const app = view.apps.get(slot.app);
+      return app !== undefined && isGuarded(withInherited(view, app).routing);
+    })
     .map(({ dyno }) => dyno);
   return {
     ...(view.safeguards.has('private-names') ? { privateSuffixes: privateSuffixes(view, hostDomain) } : {}),
@@ -18,8 +22,6 @@ export function gateFields(state: PeerState, hostDomain: string | null): GateFie
     allowedNetworks: view.allowedNetworks,
   };
 }
-
-const NO_RULES: ReadonlyMap<string, string> = new Map();
 
 /** Peers may share an address, on one machine or behind one NAT. Dynos here never arrive from this host's own. */
 function dynoHostsOf({ facts, own }: PeerState): readonly string[] {

@@ -27,6 +27,7 @@ import { compresses } from '../../ledger/traffic/routing-rules.ts';
 import { dateFields } from './route-dates.ts';
 import { withoutStandbys } from '../../outcomes/serving-dynos.ts';
 import { residentsOf, rivalsOf } from '../leases/stop-orders.ts';
+import { coupledApps, withInherited } from '../../ledger/pipelines/review-rules.ts';
 
 const WEB = 'web' as ProcessType;
 
@@ -161,6 +162,14 @@ function staleApps(last: BuiltRoutes, view: View, index: RouteIndex): ReadonlySe
     ? changed
     : [...changed, ...view.apps.keys()])
     stale.add(id);
+  // Review apps have rules of the other apps in their pipeline.
+  const pipelines = new Set(
+    changed
+      .flatMap((id) => [last.view.apps.get(id)?.coupling, view.apps.get(id)?.coupling])
+      .flatMap((coupling) => (coupling == null || coupling.stage === 'review' ? [] : [coupling.pipeline])),
+  );
+  for (const { id, coupling } of pipelines.size === 0 ? [] : coupledApps(view.apps))
+    if (coupling?.stage === 'review' && pipelines.has(coupling.pipeline)) stale.add(id);
   for (const [number, { app, type }] of view.ports) {
     const before = last.table.ports[number];
     if (before?.app !== app || before.type !== type) stale.add(app);
@@ -238,7 +247,7 @@ function routeApp(
     crashed: stable.some(({ phase }) => phase === 'crashed'),
     up,
     ...(coming === undefined ? {} : { coming }),
-    ...routePolicy(app, up, httpsPort),
+    ...routePolicy(withInherited(state.fold.view, app), up, httpsPort),
   };
 }
 

@@ -5,10 +5,11 @@ import { jobIdOf, jobKey } from '../../ledger/jobs/jobs-of.ts';
 import { settingId, type Setting } from '../../ledger/ordered-apps/setting.ts';
 import type { View } from '../../ledger/view.ts';
 import { shareKey } from '../../ledger/volumes/shares.ts';
+import { inheritedBy, standInRules } from '../../ledger/pipelines/review-rules.ts';
 
 /** The settings that differ from their defaults, by `settingId`. All peers list them in the same order. */
 export function readSettings(view: View, app: App): ReadonlyMap<string, Setting> {
-  const all = [...dynoSettings(app), ...fileSettings(view, app), ...networkSettings(app)];
+  const all = [...dynoSettings(app), ...fileSettings(view, app), ...networkSettings(view, app)];
   return new Map(
     all
       .filter(({ value }) => value !== null)
@@ -75,10 +76,12 @@ function* fileSettings(view: View, app: App): Generator<Setting> {
   }
 }
 
-function* networkSettings(app: App): Generator<Setting> {
+function* networkSettings(view: View, app: App): Generator<Setting> {
   for (const [key, { number }] of app.ports) yield { kind: 'port', key, value: number };
   for (const [key, { since: _since, ...value }] of app.published) yield { kind: 'published', key, value };
-  for (const [key, value] of app.routing) yield { kind: 'rule', key, value };
+  // A site has no pipelines.
+  const rules = new Map([...app.routing, ...standInRules(app, inheritedBy(view, app))]);
+  for (const [key, value] of rules) yield { kind: 'rule', key, value };
   yield { kind: 'redirect', key: '', value: app.redirect };
   yield { kind: 'hsts', key: '', value: app.hsts };
   if (app.group === null) return;

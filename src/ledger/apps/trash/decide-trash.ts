@@ -36,15 +36,26 @@ import { lapsedClaims } from './lapsed-claims.ts';
 import type { Restore, RestoreStep } from './restore-step.ts';
 import { returningData } from './returning-data.ts';
 import { LOSS_LENGTH_MAX, LOSSES_MAX, type EntryRef } from './trash-types.ts';
+import { keepReviewsClosed } from '../../pipelines/keep-reviews-closed.ts';
 
 export function destroyApp(fold: Fold, { app }: CommandOf<'app.destroy'>): readonly OpDraft[] {
-  return [destroyDraft(fold, fold.view, app)];
+  return [...closingDrafts(fold, [app]), destroyDraft(fold, fold.view, app)];
 }
 
 /** The services may use each other's volumes and add-ons. Those links stay, for a restore. */
 export function destroyProject(fold: Fold, { name, apps }: CommandOf<'project.destroy'>): readonly OpDraft[] {
   const after = withDestroyed(fold.view, apps, true);
-  return apps.map((app) => destroyDraft(fold, after, app, { id: apps[0] ?? app, name }));
+  return [
+    ...closingDrafts(fold, apps),
+    ...apps.map((app) => destroyDraft(fold, after, app, { id: apps[0] ?? app, name })),
+  ];
+}
+
+function closingDrafts(fold: Fold, destroyed: readonly AppId[]): readonly OpDraft[] {
+  return keepReviewsClosed(
+    fold,
+    ({ id, coupling }) => destroyed.includes(id) && coupling?.stage !== 'review',
+  );
 }
 
 export function restoreApps(
