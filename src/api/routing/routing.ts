@@ -11,7 +11,6 @@ import { currentSlug } from '../../ledger/releases/current-release.ts';
 import type { WayInResource } from '../ways/way-resources.ts';
 import { idleRules } from '../idle-settings.ts';
 import { hasLogin } from '../../ledger/traffic/openings.ts';
-import { isBelow } from '../../network/routing/gate/paths.ts';
 import { inheritedBy, withInherited, type AccessRule } from '../../ledger/pipelines/review-rules.ts';
 import { LOCKED_LOGIN, unlockHint } from '../../ledger/traffic/locked-login.ts';
 
@@ -98,7 +97,7 @@ function* pathNotes(view: View, { name, routing }: App): Generator<string> {
     const other = key.startsWith('path:') ? view.apps.get(value as App['id']) : undefined;
     if (other?.destroyed !== false) continue;
     const prefix = key.slice(key.indexOf('/'));
-    const isFree = other.id === server || exempt.some((each) => isBelow(prefix, each));
+    const isFree = other.id === server || exempt.some((each) => `${prefix}/`.startsWith(`${each}/`));
     if (hasLogin(routing) && !hasLogin(other.routing) && !isFree)
       yield `${key} asks for the login of "${name}". If it must not, add ${prefix} to the rule exempt`;
     if (routing.has('allow') && !other.routing.has('allow'))
