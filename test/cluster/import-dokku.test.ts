@@ -123,3 +123,23 @@ test('imports all apps of a Dokku host with their data, and cuts over', { timeou
     await send(oldRedis.url, 'EVAL', `redis.call('SELECT', 1); ${READ_REDIS}`, '0'),
   );
 });
+
+test('an app with http-auth stays locked until its owner decides', { timeout: TEST_MS }, async () => {
+  const wiki = join(root, 'wiki');
+  await answer(wiki, { ...PLAIN_APP, 'http-auth:report': report({ 'Http auth enabled': 'true' }) });
+  await Repo.create(join(wiki, 'repo'), {
+    Procfile: 'web: busybox httpd -f -p $PORT\n',
+    'index.html': 'secret',
+  });
+  const run = ['import', '--from', 'dokku', 'root@old.invalid', 'wiki'];
+  const options = { env: standInEnv(root), withinMs: TEST_MS };
+  const { stdout, stderr } = await ash.tryKith(run, options);
+  expect(stdout + stderr).toContain('basic-auth:USER=PASSWORD');
+  expect((await ash.request('wiki')).status).toBe(401);
+  await ash.kith(['apps:create', 'wiki-api', '--no-remote']);
+  await ash.kith(['routing:set', 'path:/api=wiki-api', '-a', 'wiki']);
+  expect((await ash.request('wiki', '/api')).status).toBe(401);
+  await ash.kith(['routing:unset', 'basic-auth:locked', '-a', 'wiki']);
+  await ash.kith(run, options);
+  await answers(ash, 'wiki', /secret/);
+});

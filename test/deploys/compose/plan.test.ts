@@ -263,3 +263,16 @@ test('marks the paths under tmpfs as disposable, unless Kith ignores them anyway
   expect(services[0]?.config).toEqual({ KITH_DISPOSABLE: '/data,/srv/x' });
   expect((await plan(one('tmpfs: /tmp'))).services[0]?.config).toEqual({});
 });
+
+test.for([
+  ['traefik.http.routers.a.middlewares=authelia@docker', ['basic-auth:locked']],
+  [
+    'traefik.http.routers.a.middlewares=m, traefik.http.middlewares.m.ipallowlist.sourcerange=10.0.0.1',
+    ['allow'],
+  ],
+  ['caddy.basic_auth.ada=HASH', ['basic-auth:locked']],
+  ['traefik.http.middlewares.sso.forwardauth.address=x', []],
+] as const)('closes a new app only if its labels guard it: %s', async ([labels, rules]) => {
+  const { services } = await plan(one(`ports: ["8080:80"], labels: [${labels}]`));
+  expect(Object.keys(services[0]?.firstRules ?? {})).toEqual(rules);
+});

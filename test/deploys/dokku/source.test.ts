@@ -146,6 +146,7 @@ test('shares only the databases that linked apps have in common, and lists what 
     {
       'redis:app-links': 'cache',
       'config:export': JSON.stringify({ REDIS_URL: dsn, broker: `${dsn}/2`, DB_HOST: 'dokku-mysql-db' }),
+      'nginx:show-config': 'location / {\n  auth_basic off;\n  allow 10.0.0.0/8;\n  deny all;\n}',
       'http-auth:report': report({ 'Http auth enabled': 'true' }),
       'cron:report': report({ 'Cron maintenance': '', 'Cron maintenance qlk9s5': 'true' }),
       'apps:report': report({ 'App deploy source metadata': 'a'.repeat(40) }),
@@ -161,11 +162,12 @@ test('shares only the databases that linked apps have in common, and lists what 
       { name: 'cache', owner: 'admin', sharedWith: ['admin'], attachments: ['REDIS'] },
       { name: 'cache/2', owner: 'blog', sharedWith: [], attachments: ['REDIS_CACHE_2'] },
     ],
+    limits: [{ rule: 'login' }, { rule: 'allow' }],
     hasAutomaticCertificates: true,
     settings: [{ body: { root: true }, isOptional: true }],
   });
   expect(app.unmatched.join()).toMatch(
-    /recorded is aaaaaaaa,scripts\.dokku[^,]*,[^,]*,DB_HOST names.*http-auth.*Suspended.*HTTPS.*www\.example/,
+    /recorded is aaaaaaaa,scripts\.dokku[^,]*,[^,]*,DB_HOST names.*Suspended.*HTTPS.*www\.example/,
   );
 });
 

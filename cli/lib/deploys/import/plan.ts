@@ -13,6 +13,7 @@ import { shareSteps, volumeSteps } from './volume-steps.ts';
 import { certificateWarnings, warningsOf } from './warnings.ts';
 import { chooseStack, stackSteps } from './stack/choose-stack.ts';
 import { stackWarnings } from './stack/stack-warnings.ts';
+import { closeSteps } from './access-limits.ts';
 
 /** Apps that share a database all finish `storage` before any begins `rest`. */
 export type Plan = { readonly move: Move; readonly storage: readonly Step[]; readonly rest: readonly Step[] };
@@ -83,7 +84,7 @@ function stepsOf(move: Move): Omit<Plan, 'move'> {
   const data = previewCopies(move);
   const code = codeSteps(move);
   return {
-    storage: [...createSteps(move), ...addonSteps(move), ...volumeSteps(move), ...data],
+    storage: [...createSteps(move), ...closeSteps(move), ...addonSteps(move), ...volumeSteps(move), ...data],
     rest: [
       ...[attachSteps, shareSteps, configSteps, settingSteps, historySteps].flatMap((steps) => steps(move)),
       ...requestSteps(move, false),

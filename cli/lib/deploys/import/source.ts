@@ -57,9 +57,14 @@ export type SourceApp = {
   readonly releases: readonly ImportedRelease[];
   /** Other settings, as API requests that are safe to repeat. They are sent before the first release. */
   readonly settings: readonly SourceSetting[];
+  /** The app stays closed here because of these. */
+  readonly limits?: readonly SourceLimit[];
   /** One sentence for each thing that cannot be imported. */
   readonly unmatched: readonly string[];
 };
+
+/** Something that keeps visitors out, and cannot be copied. `what` starts a sentence. */
+export type SourceLimit = { readonly rule: 'login' | 'allow'; readonly what: string };
 
 export type SourceProcess = {
   readonly type: string;

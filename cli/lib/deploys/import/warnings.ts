@@ -3,6 +3,7 @@ import { parseSize } from '../../../../src/dyno-sizes.ts';
 import { ownDatabases } from './addon-steps.ts';
 import { mapConfig } from './map-config.ts';
 import type { Move } from './move.ts';
+import { limitWarning } from './access-limits.ts';
 
 /** Kith does these without being asked. */
 const BUILT_IN = [
@@ -17,6 +18,7 @@ const BUILT_IN = [
 export function warningsOf(move: Move): readonly string[] {
   const { app, state } = move;
   return [
+    ...(app.limits ?? []).map((limit) => limitWarning(limit, state.name)),
     ...app.unmatched,
     ...app.addons
       .filter(({ data }) => data === null)

@@ -136,7 +136,9 @@ async function compareService(
       service.type !== marker.type) &&
     formation.some(({ quantity }) => quantity > 0);
   const early = [
-    ...changeIf(isNew, 'create the app', () => createOwnApp(context.api, service.app, marker)),
+    ...changeIf(isNew, 'create the app', () =>
+      createOwnApp(context.api, service.app, marker, service.firstRules),
+    ),
     ...(await nameChanges(comparison)),
     ...(await sidecarChanges(comparison)),
     ...fills,

@@ -63,7 +63,12 @@ export async function findOwnApp(api: Client, app: string, wanted: Marker): Prom
 }
 
 /** Gives the app its name last. An interrupted run therefore leaves no app that looks like somebody else's. */
-export async function createOwnApp(api: Client, app: string, marker: Marker): Promise<AppResource> {
+export async function createOwnApp(
+  api: Client,
+  app: string,
+  marker: Marker,
+  rules?: Readonly<Record<string, string>>,
+): Promise<AppResource> {
   const { email } = await api.get('/account');
   const name = `compose-${fingerprint([app, email])}`;
   const draft = (await orAbsent(api.get(`/apps/${name}`))) ?? (await api.post('/apps', { name }));
@@ -74,5 +79,6 @@ export async function createOwnApp(api: Client, app: string, marker: Marker): Pr
       hint: 'Rename that app',
     });
   await api.patch(`/apps/${name}/config-vars`, { [MARKER_VAR]: JSON.stringify(marker) });
+  if (rules !== undefined) await api.patch(`/kith/apps/${name}/routing`, { rules });
   return api.patch(`/apps/${name}`, { name: app });
 }

@@ -28,6 +28,7 @@ import { describeAccess } from '../../../../../src/ledger/ways/describe-access.t
 import { equalsRoot } from '../../../../../src/ledger/ways/equals-root.ts';
 import { planDevices } from './devices.ts';
 import { shownPath } from '../../../portable-path.ts';
+import { planProxyGuards } from './proxy-guards.ts';
 
 export type PlanOptions = Partial<Selection> & {
   readonly isLegacy?: boolean;
@@ -181,6 +182,7 @@ function planService(
     ports,
     published,
     rules,
+    ...(type === 'web' && planProxyGuards(field, app, planning)),
     check: planCheck(field.get('healthcheck')),
     needs: dependenciesOf(field),
   };

@@ -127,6 +127,8 @@ export type ServicePlan = {
   readonly published: readonly PublishedPlan[];
   /** Routing rules. */
   readonly rules: Readonly<Record<string, string>>;
+  /** Routing rules that only a new app gets. From then on they are its owner's. */
+  readonly firstRules?: Readonly<Record<string, string>>;
   readonly check: (CheckFields & { readonly enabled?: false }) | null;
   /** The fields whose words refer to the config vars in `args`. Null if no variable is filled into them. */
   readonly sealed:

@@ -8,6 +8,7 @@ import { readServices } from './services.ts';
 import { DokkuStorage } from './storage.ts';
 import { unmatchedSettings, usesLetsEncrypt, wasStopped } from './unmatched.ts';
 import { layoutSettings } from '../platform/layout-settings.ts';
+import { readLimits } from './read-limits.ts';
 
 export type Place = {
   readonly host: DokkuHost;
@@ -102,6 +103,7 @@ export async function readApp({ host, hostId, scratch }: Place, name: string): P
       ...(needsRoot ? scale.map(rootSetting) : []),
       ...common.flatMap((volume) => sharers.map((type) => shareSetting(volume, type))),
     ],
+    limits: await readLimits(host, name, report),
     unmatched: [
       ...unmatched,
       ...unmatchedSettings(report, kept),

@@ -57,8 +57,6 @@ function conditions(report: Report, vars: SourceApp['config']): Readonly<Record<
     [...report].some((row) => label.test(row[0]) && value.test(row[1]));
   const hasCertificate = report.get('ssl enabled') === 'true';
   return {
-    'The password of http-auth is not copied, so anyone who can reach a peer may be able to open the app. Set it again: see `kith help routing:set`':
-      report.get('http auth enabled') === 'true',
     'The app is stopped on Dokku, so it gets no dynos': wasStopped(report),
     "This Dokku version cannot pause cron tasks. Remove them from the dokku user's crontab before the cutover":
       Number(report.get('cron task count')) > 0 && !report.has('cron computed maintenance'),
@@ -72,8 +70,6 @@ function conditions(report: Report, vars: SourceApp['config']): Readonly<Record<
       hasCertificate || usesLetsEncrypt(report),
     'The custom start command is not copied. Put it in the Procfile':
       has(/ start cmd$/) || Object.keys(vars).some((key) => /^DOKKU_.*START_CMD$/.test(key)),
-    "Dokku's proxy is off for this app, but Kith's router serves every web dyno":
-      report.get('proxy enabled') === 'false',
     'Docker networks are not copied. See `kith help names:set`': has(
       /^network .*(?:attach post|initial network)/,
     ),

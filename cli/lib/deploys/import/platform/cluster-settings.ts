@@ -28,7 +28,7 @@ const serviceNames = z.object({
 export async function clusterSettings(
   api: PlatformApi,
   app: string,
-): Promise<Pick<SourceApp, 'settings' | 'unmatched'>> {
+): Promise<Pick<SourceApp, 'settings' | 'limits' | 'unmatched'>> {
   const read: Read = (path, schema) => api.get(`/kith/apps/${app}/${path}`, schema);
   const types = await api.get(`/apps/${app}/formation`, formation.array());
   const found: (SourceSetting | string)[] = [];
@@ -45,7 +45,14 @@ export async function clusterSettings(
   }
   for (const part of [dynoSettings, routingSettings, networkSettings, deploySettings])
     for await (const each of part(read)) found.push(each);
+  const routing = await orAbsent(read('routing', z.object({ inherited: z.string().array().optional() })));
   return {
+    limits: (['login', 'allow'] as const)
+      .filter((rule) => routing?.inherited?.includes(rule) === true)
+      .map((rule) => ({
+        rule,
+        what: `The ${rule === 'login' ? rule : 'rule allow'} that this review app has from its pipeline`,
+      })),
     settings: found.filter((each) => typeof each !== 'string'),
     unmatched: [
       ...found.filter((each) => typeof each === 'string'),

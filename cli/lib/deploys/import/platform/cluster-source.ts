@@ -99,7 +99,7 @@ async function readApp(context: Context, api: PlatformApi, name: string): Promis
   );
   const path = `/kith/apps/${app.id}`;
   const jobs = await api.get(`${path}/jobs`, job.array());
-  const { settings, unmatched } = await clusterSettings(api, app.id);
+  const { settings, limits = [], unmatched } = await clusterSettings(api, app.id);
   const gitUrl = `${api.access.endpoint.base}/${app.name}.git`;
   const held = releases.find(({ status, fallback }) => status === 'succeeded' && fallback?.current === true);
   // The newest config vars may be the reason for the failure.
@@ -116,6 +116,7 @@ async function readApp(context: Context, api: PlatformApi, name: string): Promis
     ...common,
     config: inUse?.vars ?? common.config,
     hasKithStack: true,
+    limits,
     code:
       slug === null
         ? []

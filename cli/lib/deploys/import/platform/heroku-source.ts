@@ -3,7 +3,7 @@ import { ApiError, CliError } from '../../../line/cli-error.ts';
 import type { World } from '../../../line/world.ts';
 import { postgresData } from '../postgres-data.ts';
 import { redisData } from '../redis-data.ts';
-import type { Source, SourceApp } from '../source.ts';
+import type { Source, SourceApp, SourceLimit } from '../source.ts';
 import { freeze, thaw } from './freeze.ts';
 import { herokuCode } from './heroku-code.ts';
 import { herokuAccess } from './heroku-login.ts';
@@ -45,8 +45,25 @@ async function readApp(api: PlatformApi, name: string): Promise<SourceApp> {
     code,
     buildpacks,
     settings: [...read.common.settings, ...layoutSettings(herokuLayout(buildpacks, read.common.config))],
+    limits: await limitsOf(api, read),
     unmatched: [...read.common.unmatched, ...unmatched(read, code.length > 0, webhooks)],
   };
+}
+
+/** A space is open if it trusts every address. Rules that the user may not read count as a limit. */
+async function limitsOf(api: PlatformApi, { app }: PlatformApp): Promise<readonly SourceLimit[]> {
+  if (app.internal_routing === true) return [{ rule: 'allow', what: 'Internal routing' }];
+  if (app.space == null) return [];
+  const { rules } = await api
+    .get(`/spaces/${encodeURIComponent(app.space.name)}/inbound-ruleset`, shape.inboundRuleset)
+    .catch((error: unknown) => {
+      if (error instanceof ApiError) return { rules: [] };
+      throw error;
+    });
+  const isOpen = rules.some(({ action, source }) => action === 'allow' && source === '0.0.0.0/0');
+  return isOpen
+    ? []
+    : [{ rule: 'allow', what: `The list of trusted IP ranges of the space ${app.space.name}` }];
 }
 
 /** The rest of a URL may be a secret. Webhooks are only listed in the plan, so a refusal is ignored. */
@@ -81,8 +98,6 @@ function* unmatched(
   if (app.stack.name === 'container' && !hasCode)
     yield "Images in Heroku's registry are not copied. Deploy them with `kith container:push -a APP` and `kith container:release -a APP`";
   if (app.space != null) yield `The network rules of the space ${app.space.name} have no equivalent`;
-  if (app.internal_routing === true)
-    yield 'Internal routing has no equivalent: anyone who can reach a peer can reach the app';
 }
 
 /** Apps often share a database through a pasted URL, which the API does not know about. */

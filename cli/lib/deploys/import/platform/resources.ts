@@ -18,6 +18,10 @@ export const app = z.object({
   internal_routing: z.boolean().nullish(),
 });
 
+export const inboundRuleset = z.object({
+  rules: z.object({ action: z.string(), source: z.string() }).array(),
+});
+
 export const release = z.object({
   id: z.string(),
   version: z.int(),
