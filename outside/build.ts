@@ -26,7 +26,10 @@ const GIT_MS = 30_000;
  * it is that of the latest change, and `.changed` follows. Without git, the name ends after that time.
  */
 export function buildOf(root: string): string {
-  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
+  // A program that names no version counts as older than any other.
+  const { version = '0.0.0' } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+    version?: string;
+  };
   // Only a checkout has a lockfile. Packages and installations got their name when they were made.
   if (version.includes('+') || !existsSync(join(root, 'package-lock.json'))) return version;
   const head = git(root, ['log', '-1', '--no-show-signature', '--format=%ct %H']);

@@ -43,3 +43,9 @@ test('orders builds by version, then by time', () => {
   for (const [index, build] of builds.entries())
     expect(builds.filter((other) => isOlderBuild(other, build))).toEqual(builds.slice(0, index));
 });
+
+test('a program without a version counts as the oldest', async () => {
+  await using dir = await tempDir();
+  writeFileSync(join(dir.path, 'package.json'), '{}');
+  expect(buildOf(dir.path)).toBe('0.0.0');
+});
