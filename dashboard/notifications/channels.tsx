@@ -43,8 +43,9 @@ export function AddChannel({ isHeartbeat = false }: { readonly isHeartbeat?: boo
 
 async function add(form: FormData): Promise<ChannelTestResource> {
   const network = optionalOf(form, 'network');
-  if (network !== undefined) await api.put('/kith/networks', { network, allowed: true });
-  return sendTest(await api.post('/kith/notifications', { url: channelUrlOf(form) }));
+  const channel = await api.post('/kith/notifications', { url: channelUrlOf(form), allow_network: network });
+  // The agent allows a network only after its own test.
+  return network === undefined ? sendTest(channel) : { ...channel, error: null };
 }
 
 function Actions({ channel }: { readonly channel: ChannelResource }): VNode {

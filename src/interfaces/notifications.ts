@@ -9,4 +9,6 @@ export interface Heartbeats {
 export interface Notifications {
   /** Sends a test message to a channel, through other peers if this one fails. Resolves with the failure, or null. */
   test(channel: string): Promise<string | null>;
+  /** Like `test`, from this host, for a URL that is not saved yet and as if `network` were allowed. */
+  testUrl(url: string, network: string): Promise<string | null>;
 }

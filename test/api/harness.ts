@@ -125,7 +125,7 @@ export async function startApi(
     },
     heartbeats: { latest: async () => ({}) },
     selfTests: { begin: noImages, probe: noImages, end: async () => {} },
-    notifications: { test: async () => null },
+    notifications: { test: async () => null, testUrl: async () => null },
     clusterBuilds: builds,
     releases: new FakeReleases(),
     siteLinks: new AgentSiteLinks(localPeer),

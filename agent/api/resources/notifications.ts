@@ -29,12 +29,12 @@ async function list(request: ApiRequest): Promise<Reply<readonly ChannelResource
 
 async function create(
   request: ApiRequest,
-  { url }: BodyOf<typeof notificationEndpoints.create>,
+  { url, allow_network: network }: BodyOf<typeof notificationEndpoints.create>,
 ): Promise<Reply<ChannelResource>> {
   const target = parseChannelUrl(url);
   const isHeartbeat = target.kind === 'heartbeat';
   if (isHeartbeat) mustHaveUpgraded(request.peers(), FORMAT_WITH_MONITORS, 'heartbeats');
-  await mustLeadOutside(request, target);
+  await (network == null ? mustLeadOutside(request, target) : mustDeliver(request, url, network));
   const channel =
     channelsOf(request).find((each) => urlOf(request, each) === url)?.id ?? request.freshId('channel');
   const sealed = request.api.localPeer.seal('cluster', CHANNEL_URL_KEY, url);
@@ -43,9 +43,19 @@ async function create(
     channel,
     url: sealed,
     isHeartbeat,
+    ...(network != null && { network }),
     past: pastSubjects(request.view()),
   });
   return created(mustFind(request, channel));
+}
+
+/** A mistyped URL must not open a network to all users. */
+async function mustDeliver({ api }: ApiRequest, url: string, network: string): Promise<void> {
+  const failure = await api.notifications.testUrl(url, network);
+  if (failure === null) return;
+  throw new PlatformError('invalid_params', `Cannot send a test message: ${failure}`, {
+    hint: 'Nothing was changed. Check the URL and the private address, and that the server is running',
+  });
 }
 
 async function destroy(request: ApiRequest): Promise<Reply<ChannelResource>> {

@@ -105,9 +105,7 @@ export class Courier implements Notifications {
       const refused = await deliver(target, letter, rules, signal);
       return refused === null ? null : { refused: plainLine(refused, TOLD_CHARS_MAX) };
     } catch (error) {
-      return signal.aborted
-        ? `No answer within ${DELIVERY_MS_MAX / 1_000} seconds`
-        : plainLine(explain(error), 300);
+      return describeFailure(error, signal);
     }
   }
 
@@ -141,4 +139,27 @@ export class Courier implements Notifications {
     }
     return first;
   }
+
+  async testUrl(url: string, network: string): Promise<string | null> {
+    const { localPeer } = this.#parts;
+    const view = localPeer.view();
+    const letter = {
+      ...TEST,
+      id: randomUUID(),
+      cluster: view.clusterName,
+      peer: peerRef(view, localPeer.self).name,
+    };
+    const rules = { allowed: [...view.allowedNetworks, network], trustsProxy: true };
+    const signal = AbortSignal.timeout(DELIVERY_MS_MAX);
+    try {
+      const refused = await deliver(parseChannelUrl(url), letter, rules, signal);
+      return refused === null ? null : failureText({ refused: plainLine(refused, TOLD_CHARS_MAX) });
+    } catch (error) {
+      return describeFailure(error, signal);
+    }
+  }
+}
+
+function describeFailure(error: unknown, { aborted }: AbortSignal): string {
+  return aborted ? `No answer within ${DELIVERY_MS_MAX / 1_000} seconds` : plainLine(explain(error), 300);
 }

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { get, json, put } from '../endpoint.ts';
 import type { NetworkResource } from '../routing/network.ts';
 
-const network = z
+export const network = z
   .union(
     [z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()],
     'must be an address or a network like "192.168.1.0/24"',

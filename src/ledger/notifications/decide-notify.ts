@@ -1,4 +1,5 @@
 import { PlatformError } from '../../errors.ts';
+import { allowNetwork } from '../cluster/decide-network.ts';
 import type { CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
@@ -8,10 +9,13 @@ import { allChannels } from './all-channels.ts';
 const CHANNELS_MAX = 10;
 
 export function addChannel(
-  { view }: Fold,
-  { channel, url, past, isHeartbeat = false }: CommandOf<'notify.add'>,
+  fold: Fold,
+  { channel, url, past, network, isHeartbeat = false }: CommandOf<'notify.add'>,
 ): readonly OpDraft[] {
-  if (allChannels(view).has(channel)) return [];
+  const { view } = fold;
+  const allowing =
+    network === undefined ? [] : allowNetwork(fold, { type: 'network.allow', network, isAllowed: true });
+  if (allChannels(view).has(channel)) return allowing;
   if (allChannels(view).size >= CHANNELS_MAX) {
     throw new PlatformError(
       'invalid_params',
@@ -21,8 +25,8 @@ export function addChannel(
       },
     );
   }
-  if (isHeartbeat) return [{ parents: [], body: { kind: 'notify.heartbeat', channel, url } }];
-  return [{ parents: [], body: { kind: 'notify.add', channel, url, past } }];
+  if (isHeartbeat) return [...allowing, { parents: [], body: { kind: 'notify.heartbeat', channel, url } }];
+  return [...allowing, { parents: [], body: { kind: 'notify.add', channel, url, past } }];
 }
 
 export function removeChannel(

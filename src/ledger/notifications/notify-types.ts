@@ -46,6 +46,8 @@ export type NotifyCommand =
   | {
       readonly type: 'notify.add';
       readonly isHeartbeat?: boolean;
+      /** A private network to allow in the same write. */
+      readonly network?: string;
       readonly channel: string;
       readonly url: Sealed;
       readonly past: readonly string[];
