@@ -11,7 +11,7 @@ export default defineCommand({
     link: { kind: 'boolean', summary: "print a new user's sign-in link in a script too" },
   },
   details:
-    'The default permissions are view, deploy and operate. A new user sees only this app, and an existing user keeps their role. An admin gets a sign-in link to send to a new user, and can repeat the command to replace it. The link is a secret, so scripts and CI get one only with --link.',
+    'The default permissions are view, deploy and operate. A new user sees only this app, and an existing user keeps their role. An admin gets a sign-in link to send to a new user, and can repeat the command to replace it. That changes no permissions. The link is a secret, so scripts and CI get one only with --link.',
   examples: ['kith access:add ada@example.com --permissions deploy --app blog'],
   async run(context) {
     const { args, flags } = context;

@@ -10,7 +10,8 @@ export default defineCommand({
       summary: 'admit an agent that may ignore features in use, such as access rules',
     },
   },
-  details: 'Each invite admits one host and can be used once. The new host needs only this token to join.',
+  details:
+    'Each invite admits one host and can be used once. The new host needs only this token to join. To revoke an invite, find it with `kith tokens --all`, and run `kith tokens:revoke ID`.',
   async run({ api, screen, flags }) {
     const seconds = parseDuration(flags.ttl ?? '1h');
     if (seconds === null || seconds === 0)

@@ -18,7 +18,7 @@ import { readSecret } from '../lib/line/prompt.ts';
 import { trustNewCa } from '../lib/api/renew-login.ts';
 
 const TOKEN_HINT =
-  'Create a token in the dashboard, under "Use from your computer". Or run `kith tokens:create USER` on a host in the cluster';
+  'Create a token in the dashboard, under "Use from your computer". Or run `kith tokens:create USER --role ROLE` on a host in the cluster';
 
 export default defineCommand({
   args: { host: { is: 'optional', summary: 'API address of a peer, such as 10.0.0.2:5001' } },

@@ -3,8 +3,9 @@ import { showAuthorization } from '../lib/hosts/authorizations.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseDuration } from '../../src/lib/text/duration.ts';
-import { describeWideRole, narrowingHint } from '../../src/api/people/sharing.ts';
+import { describeWideRole, narrowingHint, userWord } from '../../src/api/people/sharing.ts';
 import type { NewTokenResource } from '../../src/api/people/token.ts';
+import type { Screen } from '../lib/print/screen.ts';
 import { unchecked } from '../lib/api/unchecked.ts';
 
 export default defineCommand({
@@ -14,7 +15,7 @@ export default defineCommand({
     role: {
       short: 'r',
       value: 'ROLE',
-      summary: 'admin, member, viewer or collaborator (default for new users: member)',
+      summary: 'admin, member, viewer or collaborator (default for new users: collaborator)',
     },
     description: { short: 'd', value: 'TEXT', summary: 'what the token is for' },
     scope: {
@@ -28,7 +29,7 @@ export default defineCommand({
   details:
     "A token has its user's permissions, limited by its scopes, and is shown only once. With --mine, it expires no later than your current token. Naming a user requires an admin.",
   examples: [
-    'kith tokens:create ada@example.com --description laptop',
+    'kith tokens:create ada@example.com --role member --description laptop',
     'kith tokens:create --mine --description CI --scope write --expires-in 30d',
   ],
   async run({ api, screen, args, flags, world }) {
@@ -53,8 +54,7 @@ export default defineCommand({
         role: unchecked(flags.role),
         scope: unchecked(body.scope),
       });
-      const wide = flags.role === undefined ? unaskedRights(token) : null;
-      if (wide !== null) screen.warn(`${wide}.\n${narrowingHint(token.user)}`);
+      if (flags.role === undefined) showRole(screen, token, short);
       if (token.warning !== undefined) screen.warn(token.warning);
       if (screen.isJson) return screen.json(token);
       screen.line(token.token);
@@ -71,9 +71,13 @@ export default defineCommand({
   },
 });
 
-/** Somebody who shared one app may not expect these. Nobody becomes an admin by default. */
-function unaskedRights({ user, role }: NewTokenResource): string | null {
-  // An older agent does not name the role.
-  if (role === undefined) return describeWideRole(`Unless they already had a role, ${user}`, 'member');
-  return role === 'admin' ? null : describeWideRole(user, role);
+/** An earlier role may show more apps than the admin expects, and a new user may get fewer. */
+function showRole(screen: Screen, { user, role }: NewTokenResource, isShort: boolean): void {
+  if (role === undefined || role === 'admin') return;
+  const wide = describeWideRole(user, role);
+  if (wide !== null) screen.warn(`${wide}.\n${narrowingHint(user)}`);
+  else if (!isShort && !screen.isJson)
+    screen.note(
+      `${user} sees only their own and shared apps. To let them see all apps and create apps, run \`kith members:set ${userWord(user)} --role member\``,
+    );
 }

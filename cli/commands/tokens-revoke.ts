@@ -2,12 +2,13 @@ import { authorizationPath } from '../lib/hosts/authorizations.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { ORIGIN_FLAGS, originOf } from '../lib/hosts/issued.ts';
 import { issuedPath, namePasses, type Origin } from '../../src/api/people/describe-passes.ts';
-import { UsageError } from '../lib/line/cli-error.ts';
+import { orAbsent } from '../lib/api/or-absent.ts';
+import { ApiError, UsageError } from '../lib/line/cli-error.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import type { Context } from '../lib/line/context.ts';
 
 export default defineCommand({
-  args: { id: { is: 'optional', summary: 'token id from `kith tokens`' } },
+  args: { id: { is: 'optional', summary: 'id of a token or an invite, from `kith tokens --all`' } },
   flags: {
     mine: { kind: 'boolean', summary: 'revoke one of your own tokens' },
     ...ORIGIN_FLAGS,
@@ -31,10 +32,20 @@ export default defineCommand({
         ({ description }) => `done, ${description}`,
       );
     }
-    const path = `/kith/tokens/${encodeURIComponent(id)}` as const;
-    await screen.finalStep(`Revoking ${id}`, () => api.delete(path));
+    await screen.finalStep(`Revoking ${id}`, () => revokeOne(context, encodeURIComponent(id)));
   },
 });
+
+async function revokeOne({ api }: Context, id: string): Promise<object> {
+  try {
+    return await api.delete(`/kith/tokens/${id}`);
+  } catch (error) {
+    const isUnknown = error instanceof ApiError && error.status === 404;
+    const invite = isUnknown ? await orAbsent(api.delete(`/kith/invites/${id}`)) : null;
+    if (invite === null) throw error;
+    return invite;
+  }
+}
 
 async function revokeAll(
   { api, screen, world }: Context,

@@ -42,7 +42,7 @@ function Invited({ token, peers }: HostsProps & { readonly token: string }): VNo
           <Notice
             tone="info"
             message="Waiting for the host…"
-            hint="The invite stays valid if you close this."
+            hint="The invite stays valid if you close this. You can revoke it under People."
           />
         ) : (
           <Notice tone="good" message={`${namesOf(joined)} joined`} />

@@ -9,7 +9,7 @@ import {
 import type { PassResource } from '../../src/api/people/pass.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
-import { Section } from '../parts/basics.tsx';
+import { RelativeTime, Section } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Warnings } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
@@ -48,14 +48,28 @@ export function RemainingAccess({ origin }: { readonly origin: Origin }): VNode 
 function Passes({ rows }: { readonly rows: readonly PassResource[] }): VNode {
   return (
     <Table
-      rows={rows.map((row) => ({ ...row, id: `${row.user} ${row.id}` }))}
+      // Only the ids of invites are unique without their user.
+      rows={rows.map((row) => (row.type === 'invite' ? row : { ...row, id: `${row.user} ${row.id}` }))}
       empty="None"
       isCompact
       columns={{
         For: ({ user }) => user ?? 'a new host',
         Type: ({ type, description }) => (description === '' ? type : `${type}: ${description}`),
         'Issued by': ({ issued_by }) => describeIssuer(issued_by),
+        Expires: ({ expires_at }) => (expires_at === null ? 'never' : <RelativeTime at={expires_at} />),
+        Actions: (row) => row.type === 'invite' && <RevokeInvite id={row.id} />,
       }}
     />
+  );
+}
+
+function RevokeInvite({ id }: Pick<PassResource, 'id'>): VNode {
+  return (
+    <DialogButton
+      title={`Revoke the invite ${id.slice(0, 8)}`}
+      action={{ name: 'Revoke', run: () => api.delete(`/kith/invites/${id}`) }}
+    >
+      <p>No host can join with this invite afterwards.</p>
+    </DialogButton>
   );
 }

@@ -18,10 +18,7 @@ export function PeoplePage({ overview }: PageProps): VNode {
         <>
           <AllTokens
             self={overview.user}
-            // A token would make an invited user a member.
-            users={
-              members.data?.filter(({ invited }) => !invited).map(({ email }) => email) ?? [overview.user]
-            }
+            users={members.data?.map(({ email }) => email) ?? [overview.user]}
           />
           <OpenInvitations />
         </>

@@ -3,14 +3,13 @@ import { useState } from 'preact/hooks';
 import type { OverviewResource, SignInResource } from '../../src/api/monitoring/overview.ts';
 import type { CredentialResource } from '../../src/api/sign-in/credential.ts';
 import type { MemberResource } from '../../src/api/people/team.ts';
-import { ROLES, sameUser, type Role } from '../../src/rights.ts';
+import { ROLES, type Role } from '../../src/rights.ts';
 import { api } from '../lib/api.ts';
 import { useResource, type Resource } from '../lib/resource.ts';
 import { mayAdminister } from '../lib/rights.ts';
 import { Section } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Field, Select, textOf } from '../parts/fields.tsx';
-import { InputError } from '../parts/form.tsx';
 import { List } from '../parts/table.tsx';
 import { hostOfUser } from './host-of-user.ts';
 import { RemainingAccess } from './issued.tsx';
@@ -50,7 +49,7 @@ export function Users({ overview, team, members }: Props): VNode {
     ),
   };
   return (
-    <Section title="Users" tools={isAdmin && <AddUser team={team} />}>
+    <Section title="Users" tools={isAdmin && <AddUser />}>
       <List
         from={{ ...members, data: shown }}
         empty="No users"
@@ -81,15 +80,9 @@ function withoutCredentials(overview: OverviewResource, email: string): string {
   return host === null ? 'tokens only' : `the command line on ${host}`;
 }
 
-function AddUser({ team }: Pick<Props, 'team'>): VNode {
-  async function run(form: FormData): Promise<SignInResource> {
-    const user = textOf(form, 'user');
-    // The same call would silently change an existing user's role.
-    if ((await api.get(`/teams/${team}/members`)).some(({ email }) => sameUser(email, user)))
-      throw new InputError(`"${user}" is already a user`, 'Use "New link" in the list to let them in');
-    await api.put(`/teams/${team}/members`, { email: user, role: textOf(form, 'role') as Role });
-    return api.post('/kith/invitations', { user });
-  }
+function AddUser(): VNode {
+  const run = (form: FormData): Promise<SignInResource> =>
+    api.post('/kith/invitations', { user: textOf(form, 'user'), role: textOf(form, 'role') as Role });
   return (
     <DialogButton title="Add a user" action={{ name: 'Add', run, result: showLink }}>
       <Field
@@ -97,7 +90,7 @@ function AddUser({ team }: Pick<Props, 'team'>): VNode {
         name="user"
         hint="A name or an email address. Kith sends no mail: you get a link to pass on."
       />
-      <Select label="Role" name="role" options={ROLE_OPTIONS} value="member" />
+      <Select label="Role" name="role" options={ROLE_OPTIONS} value="collaborator" />
     </DialogButton>
   );
 }

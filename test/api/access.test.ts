@@ -293,7 +293,7 @@ test('presents the cluster as one team whose members have roles', async () => {
   expect((await eve('GET', '/account')).status).toBe(401);
 });
 
-test('rejects demoting or removing the last admin', async () => {
+test('rejects demoting or removing the last admin who can sign in', async () => {
   await using api = await startApi();
   const path = '/teams/attic/members';
   const body = { email: 'ann@example.com', role: 'viewer' };
@@ -302,6 +302,12 @@ test('rejects demoting or removing the last admin', async () => {
   });
   expect((await api.call('DELETE', `${path}/ann@example.com`)).status).toBe(422);
   await api.call('PUT', path, { email: 'eve@example.com', role: 'admin' });
+  await api.call('POST', '/kith/invitations', { user: 'eve@example.com' });
+  tokenFor(api, 'eve@example.com', { scopes: ['write'] });
+  tokenFor(api, 'eve@example.com', { expiresAt: Date.now() + 60_000 });
+  expect((await api.call('PUT', path, body)).status).toBe(422);
+  expect((await api.call('POST', '/kith/tokens', { user: body.email, role: 'viewer' })).status).toBe(422);
+  tokenFor(api, 'eve@example.com');
   expect((await api.call('PUT', path, body)).status).toBe(200);
 });
 

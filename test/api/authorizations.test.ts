@@ -136,14 +136,16 @@ test('rejects expired tokens, allowing a minute of clock skew', async () => {
   expect((await as(api, hardly ?? '')('GET', '/account')).status).toBe(200);
 });
 
-test('creating a token gives a new user the requested role, by default member', async () => {
+test('creating a token gives a new user the requested role, by default collaborator', async () => {
   await using api = await startApi();
   const make = async (body: object) => {
     const made = await api.call('POST', '/kith/tokens', body);
     return as(api, at(made.body, 'token'));
   };
-  const bob = await make({ user: 'bob@example.com' });
+  const bob = await make({ user: 'bob@example.com', role: 'member' });
   expect((await bob('POST', '/apps', { name: 'shop' })).status).toBe(201);
+  const guest = await make({ user: 'guest@example.com' });
+  expect((await guest('GET', '/apps')).body).toEqual([]);
   expect((await bob('GET', '/kith/tokens')).status).toBe(403);
   const eve = await make({ user: 'eve@example.com', role: 'viewer', scope: ['read'], expires_in: 60 });
   expect((await eve('GET', '/apps/shop')).status).toBe(200);

@@ -334,6 +334,7 @@ member         read-protected  GET    /kith/installs/:install
 member         write-protected DELETE /kith/installs/:install
 member         write-protected POST   /kith/installs/:install/answer
 admin          global          POST   /kith/invites
+admin          global          DELETE /kith/invites/:invite
 admin          global          POST   /kith/join
 view           read            GET    /kith/apps/:app/metrics
 view           read            GET    /kith/apps/:app/metrics/pages

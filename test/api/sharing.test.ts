@@ -47,13 +47,42 @@ test('a deferred role is listed at once, and recorded when the link is used', as
 });
 
 test.each([
-  ['a token', 'member', (api: Harness) => api.call('POST', '/kith/tokens', { user: BOB })],
+  ['a token', 'member', (api: Harness) => api.call('POST', '/kith/tokens', { user: BOB, role: 'member' })],
   ['a role', 'admin', (api: Harness) => api.call('PUT', members(api), { email: BOB, role: 'admin' })],
 ])('%s gives an invited user the role %s as it gives anybody, and ends the link', async (_, role, give) => {
   await using api = await withApps();
   const made = await share(api, DEFERRED);
   expect((await give(api)).body).toMatchObject({ role, warning: expect.stringContaining('has ended') });
   expect((await accept(api, made)).status).toBe(403);
+});
+
+test('a token gives an invited user no more than they have, and keeps the link', async () => {
+  await using api = await withApps();
+  const made = await share(api, DEFERRED);
+  const bob = as(api, at((await api.call('POST', '/kith/tokens', { user: BOB })).body, 'token'));
+  expect((await bob('GET', '/apps')).body).toMatchObject([{ name: 'shop' }]);
+  expect((await accept(api, made)).status).toBe(201);
+});
+
+test('adding a user again says that their role has changed', async () => {
+  await using api = await withApps();
+  const add = async (role: string) => (await api.call('PUT', members(api), { email: BOB, role })).body;
+  for (const answer of [await add('admin'), await add('admin')]) expect(answer).not.toHaveProperty('warning');
+  expect(at(await add('viewer'), 'warning')).toContain('from admin to viewer');
+  const token = await api.call('POST', '/kith/tokens', { user: BOB, role: 'member' });
+  expect(at(token.body, 'warning')).toContain('from viewer to member');
+});
+
+test('a link with a role adds a new user, and changes no other', async () => {
+  await using api = await withApps();
+  const add = async (user: string, role: string) =>
+    (await api.call('POST', '/kith/invitations', { user, role })).status;
+  expect([await add(BOB, 'viewer'), await add(BOB, 'admin'), await add('kith', 'admin')]).toEqual([
+    201, 422, 422,
+  ]);
+  expect(roleOfBob(api)).toBe('viewer');
+  expect(api.localPeer.view().credentials).toMatchObject([{ user: BOB }]);
+  expect(api.localPeer.view().users.has('kith')).toBe(false);
 });
 
 test('removing an invited user ends the link, also if they were removed before', async () => {
@@ -109,7 +138,8 @@ test('names the other apps to which somebody has added the new user', async () =
 
 test.each(['local@attic', 'office:ada', 'kith'])('makes no link for the reserved name %s', async (user) => {
   await using api = await withApps();
-  await api.call('POST', '/apps/shop/collaborators', { user });
+  expect((await api.call('POST', '/apps/shop/collaborators', { user, kith_link: true })).status).toBe(422);
+  expect((await api.call('POST', '/apps/shop/collaborators', { user })).status).toBe(201);
   expect((await ask(api, {}, user)).status).toBe(422);
   expect(api.localPeer.view().credentials).toEqual([]);
 });

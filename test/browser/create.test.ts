@@ -76,7 +76,10 @@ test('a catalogue entry asks for consent before it changes anything', async () =
 });
 
 test("a member's Compose file gets its variables but no privileges, and other users cannot see the install", async () => {
-  const { token } = await ui.send<{ token: string }>('POST', '/kith/tokens', { user: 'paster@example.com' });
+  const { token } = await ui.send<{ token: string }>('POST', '/kith/tokens', {
+    user: 'paster@example.com',
+    role: 'member',
+  });
   await ui.signIn(token);
   await ui.go('new/compose');
   await ui.fillIn({

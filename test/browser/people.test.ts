@@ -175,6 +175,67 @@ test('sharing an app leads a new user to that app, and to no other', async () =>
   await ui.send('DELETE', `/teams/${team?.id}/members/bob`);
 });
 
+test('sharing again changes only the permissions that were clicked', async () => {
+  await ui.send('POST', '/apps', { name: 'recipes' });
+  await ui.go('apps/recipes/access');
+  for (const [boxes, rights] of [
+    [{ 'May deploy': false, 'May operate': false }, 'view'],
+    [{}, 'view'],
+    [{ 'May manage': true }, 'view, manage'],
+    [{}, 'view, manage'],
+  ] as const) {
+    await ui.act('Share recipes', { User: 'cy', ...boxes }, 'Share');
+    await ui.sees(`with cy: ${rights}.`, 'dialog');
+    expect(await shown('Link')).toContain('/welcome/cy/');
+  }
+  await expect(ui.act('Share recipes', { User: 'kith' }, 'Share')).rejects.toThrow('uses the name');
+  await ui.page.keyboard.press('Escape');
+  expect(await ui.send('GET', '/apps/recipes/collaborators')).toHaveLength(2);
+  await ui.ash.kith(['members:remove', 'cy']);
+});
+
+test('allows a private address only together with a channel that works', async () => {
+  let messages = 0;
+  await using server = createServer((request, response) => {
+    if (request.url === '/hook') messages += 1;
+    response.writeHead(request.url === '/hook' ? 200 : 404).end();
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const base = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  await ui.send('PUT', '/kith/networks', { network: '127.0.0.1', allowed: false });
+  const before = await ui.send('GET', '/kith/networks');
+  await ui.go('notifications');
+  await ui.button('Add a channel').click();
+  await ui.fillIn({ 'Send to': 'url', 'Allow a private address': '127.0.0.1' });
+  for (const [URL, says] of [
+    [`htp://${base}/hook`, /URL/],
+    [`http://${base}/hok`, /404/],
+  ] as const) {
+    await ui.fillIn({ URL });
+    await expect(ui.submit('Add and test')).rejects.toThrow(says);
+    expect(await ui.send('GET', '/kith/networks')).toEqual(before);
+    expect(await ui.send('GET', '/kith/notifications')).toEqual([]);
+  }
+  await ui.fillIn({ URL: `http://${base}/hook` });
+  await ui.submit('Add and test');
+  await ui.sees('Sent a test message');
+  await ui.button('Close').click();
+  expect(messages).toBe(1);
+  expect(await ui.send('GET', '/kith/networks')).toContainEqual({ network: '127.0.0.1' });
+  const [channel] = await ui.send<{ id: string }[]>('GET', '/kith/notifications');
+  await ui.send('DELETE', `/kith/notifications/${channel?.id}`);
+});
+
+test("revokes a host's invite where it is listed", async () => {
+  await ui.send('POST', '/kith/invites', {});
+  await ui.go('people');
+  await ui.page.getByRole('button', { name: 'Revoke the invite' }).click();
+  await ui.submit('Revoke');
+  expect(await ui.send('GET', '/kith/issued')).not.toContainEqual(
+    expect.objectContaining({ type: 'invite' }),
+  );
+});
+
 test('adds, tests and removes a channel', async () => {
   const bodies: Promise<string>[] = [];
   await using server = createServer((request, response) => {

@@ -162,7 +162,7 @@ test.each([
 test('with an older agent, sharing says how to get a link, and a token still warns', async () => {
   await using stub = await StubApi.start();
   stub.on('POST /apps/blog/collaborators', { ...collaborator, app: { id: 'a1' } });
-  stub.on('POST /kith/tokens', { id: 't2', user: 'bob@example.com', token: 'kith-tok' });
+  stub.on('POST /kith/tokens', { id: 't2', user: 'bob@example.com', role: 'member', token: 'kith-tok' });
   expect((await kith(stub, ['access:add', 'bob@example.com', '--link'])).stderr).toContain('under People');
   expect(await kith(stub, ['tokens:create', 'bob@example.com', '-S'])).toMatchObject({
     stdout: 'kith-tok\n',

@@ -70,7 +70,14 @@ test("the agent's Unix socket needs no token", async () => {
 });
 
 test("a user's token works on every peer until revoked, and changes are attributed to the user", async () => {
-  const made = await ash.json<TokenResource>(['tokens:create', 'ada@example.com', '-d', 'laptop']);
+  const made = await ash.json<TokenResource>([
+    'tokens:create',
+    'ada@example.com',
+    '-r',
+    'member',
+    '-d',
+    'laptop',
+  ]);
   const token = made.token ?? '';
   expect(token).toMatch(/^kith-/);
   expect(await status('/apps', token)).toBe(200);

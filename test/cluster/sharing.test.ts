@@ -84,25 +84,47 @@ test('a friend gets from the link to a push, and learns nothing about another ap
   }
 });
 
-test('a script gets no link, and a token with the rights of before and a warning', async () => {
+test('a script gets no link, and a token for only that app', async () => {
   const added = await scripted('access:add cy@example.com');
   expect(added).toMatchObject({ status: 0, stdout: '', stderr: expect.stringContaining('--link') });
   expect((await scripted('access:add cy@example.com')).status).toBe(2);
   expect((await typed('access:add di@example.com', { CI: 'true' })).text).not.toMatch(LINK);
   expect(JSON.stringify(await ash.call('/kith/credentials'))).not.toMatch(/cy@|di@/);
-  const { stdout, stderr } = await scripted('tokens:create cy@example.com -S');
-  expect(stderr).toContain('can see all apps');
+  const { stdout, stderr } = await scripted('tokens:create cy@example.com');
+  expect(await (await send(stdout.trim(), 'GET', '/apps')).json()).toMatchObject([{ name: 'shop' }]);
+  await scripted(/`kith (members.*)`/.exec(stderr)?.[1] ?? '');
   expect((await send(stdout.trim(), 'GET', '/apps/diary')).status).toBe(200);
-  await scripted(/`kith (.*)`/.exec(stderr)?.[1] ?? '');
-  expect((await send(stdout.trim(), 'GET', '/apps/diary')).status).toBe(403);
 });
 
-test('a script that runs in a terminal gets the same rights, and its link ends', async () => {
-  const { text } = await typed('access:add ed@example.com');
-  const { stdout, stderr } = await scripted('tokens:create ed@example.com -S');
-  expect(stderr).toMatch(/is a member[^]*link of ed@example.com has ended/);
-  expect((await send(stdout.trim(), 'GET', '/apps/diary')).status).toBe(200);
-  expect(await useLink(text)).toBeNull();
+test('sharing again replaces the link, and neither that nor a token adds rights', async () => {
+  const first = await typed('access:add ed@example.com -p view');
+  const second = await typed('access:add ed@example.com');
+  const token = (await scripted('tokens:create ed@example.com -S')).stdout.trim();
+  expect((await send(token, 'GET', '/apps/diary')).status).toBe(403);
+  expect(await ash.kith(['access', '-a', 'shop'])).toMatch(/ed@example.com +collaborator +view\n/);
+  expect(await useLink(first.text)).toBeNull();
+  expect(await useLink(second.text)).not.toBeNull();
+});
+
+test('the last admin who can sign in cannot step down', async () => {
+  const token = (await scripted('tokens:create kim@example.com --role admin')).stdout.trim();
+  for (const line of [
+    'members:set -r viewer',
+    'members:add -r member',
+    'members:remove',
+    'tokens:create -r viewer',
+  ])
+    expect((await scripted(`${line} kim@example.com`, token)).stderr, line).toContain('who can sign in');
+  await ash.kith(['members:remove', 'kim@example.com']);
+});
+
+test('the list of invites names the command that revokes one', async () => {
+  await ash.kith(['invite']);
+  const { stdout, stderr } = await scripted('tokens --all');
+  const id = /^(\S+) +invite /m.exec(stdout)?.[1] ?? '';
+  const line = /`kith (.*)`/.exec(stderr)?.[1]?.replace('ID', id) ?? '';
+  expect([(await scripted(line)).status, (await scripted(line)).status]).toEqual([0, 2]);
+  expect(await ash.kith(['tokens', '--all'])).not.toContain(id);
 });
 
 test('an existing user keeps their role, and the result says what it shows', async () => {
@@ -119,6 +141,7 @@ test('an owner who is not an admin gets no link, and an admin finishes with the 
   const { status, text } = await typed('access:add hal@example.com -p deploy', { KITH_TOKEN: owner });
   expect([status, LINK.test(text)]).toEqual([0, false]);
   expect((await scripted('access:add ivy@example.com --link', owner)).status).toBe(2);
+  expect(await ash.kith(['access', '-a', 'shop'])).not.toContain('ivy@');
   expect(await ash.kith(['members'])).not.toMatch(/hal@|ivy@/);
   expect((await typed('access:add hal@example.com -p operate')).status).toBe(2);
   const { stdout } = await scripted(/ask an admin to run `kith (.*)`/.exec(text)?.[1] ?? '');

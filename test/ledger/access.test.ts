@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { PERMISSIONS } from '../../src/rights.ts';
 import type { Role } from '../../src/rights.ts';
 import { homeKey } from '../../src/ledger/home.ts';
+import { hostTokenNames } from '../../src/ledger/issued/fold-issued.ts';
 import { EVE } from './access-history.ts';
 import { appId, clusterWithApp, refusal, sync } from './builders.ts';
 import type { TestPeer } from './builders.ts';
@@ -73,8 +74,20 @@ test('the last admin cannot be removed or demoted', () => {
   const lesser = { type: 'token.create', token: 't9', hash: 'h9', description: '', role: 'member' } as const;
   const token = { ...lesser, user: 'ada@example.com', scopes: ['global'], expiresAt: null } as const;
   expect(refusal(peer.decide(token)).message).toMatch(/no other admin/);
-  peer.run({ type: 'user.set', user: EVE, role: 'admin' });
+  makeToken(peer, 't1', EVE, 'admin');
   expect(peer.decide({ type: 'user.set', user: 'ada@example.com', role: 'viewer' }).ok).toBe(true);
+});
+
+test("a host's token does not let the last person step down, but another admin may demote them", () => {
+  const [peer] = two();
+  makeToken(peer, 't1', EVE, 'admin');
+  const own = { token: 't2', hash: 'h2', scopes: ['global'], expiresAt: null, role: 'admin' } as const;
+  peer.run({ type: 'token.create', ...own, ...hostTokenNames('ash') });
+  const demotion = { type: 'user.set', user: EVE, role: 'viewer' } as const;
+  // A request of an admin who was demoted meanwhile counts for no more than her own.
+  for (const user of [EVE, 'former@example.com'])
+    expect(refusal(peer.decide(demotion, { user })).message).toMatch(/no other admin who can sign in/);
+  expect(peer.decide(demotion, { user: 'local@ash' }).ok).toBe(true);
 });
 
 test('all role changes share one home peer', () => {

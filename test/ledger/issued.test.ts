@@ -7,7 +7,7 @@ import { hostTokenNames } from '../../src/ledger/issued/fold-issued.ts';
 import type { Issuer } from '../../src/ledger/issued/issued-types.ts';
 import { issuedBy, openPasses } from '../../src/ledger/issued/passes.ts';
 import { EVE } from './access-history.ts';
-import { cluster, refusal, sync, type TestPeer } from './builders.ts';
+import { cluster, refusal, sync, testSigner, type TestPeer } from './builders.ts';
 
 const BOB = 'bob@example.com';
 const SOCKET: Issuer = { user: 'local@pi', pass: null };
@@ -113,6 +113,17 @@ test('a theft ends all that came from the host, also across a split, and can be 
   heal(b, c);
   expect(open(c)).toEqual(['login', 'of b']);
   expect(b.decide(end)).toMatchObject({ drafts: [] });
+});
+
+test('a revoked invite admits no host, and a used one cannot be revoked', () => {
+  const [a] = three();
+  for (const id of ['lost', 'kept']) invite(a, id, SOCKET);
+  a.run({ type: 'invite.revoke', invite: 'lost' });
+  expect(open(a)).toEqual(['kept']);
+  const admit = { type: 'member.admit', peer: testSigner(9).peer, name: 'shed' } as const;
+  expect(refusal(a.decide({ ...admit, invite: 'lost' })).message).toContain('revoked');
+  a.run({ ...admit, invite: 'kept' });
+  expect(refusal(a.decide({ type: 'invite.revoke', invite: 'kept' })).message).toContain('"shed" has joined');
 });
 
 test.each<[string, Command, string[]]>([

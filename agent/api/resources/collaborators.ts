@@ -18,7 +18,8 @@ import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { endLinkFor } from '../sign-in/new-users.ts';
+import { endLinkFor, isNewUser } from '../sign-in/new-users.ts';
+import { mustBeNameOfPerson } from '../../../src/api/people/first-admin.ts';
 import { findUser } from '../../../src/api/people/find-user.ts';
 import { UUID } from '../../../src/ledger/body-fields.ts';
 
@@ -39,10 +40,11 @@ export const transferRoutes = [
 
 async function create(
   request: ApiRequest,
-  { user: asked, permissions }: BodyOf<typeof collaboratorEndpoints.create>,
+  { user: asked, permissions, kith_link }: BodyOf<typeof collaboratorEndpoints.create>,
 ): Promise<Reply<CollaboratorResource>> {
   const app = request.app();
   const user = userNamed(request, asked);
+  if (kith_link === true) mustAllowLink(request, user);
   if (app.collaborators.has(user)) {
     throw new PlatformError(
       'invalid_params',
@@ -55,6 +57,15 @@ async function create(
   const given = permissions ?? PERMISSIONS_DEFAULT;
   await request.command({ type: 'collaborator.set', app: app.id, user, permissions: given });
   return created(mustFindCollaborator(request, request.app(), user));
+}
+
+function mustAllowLink(request: ApiRequest, user: string): void {
+  if (request.caller.role !== 'admin') {
+    throw new PlatformError('forbidden', 'Only an admin can create a sign-in link', {
+      hint: `Add ${user} without a link, or ask an admin to share the app`,
+    });
+  }
+  if (isNewUser(request.view(), user)) mustBeNameOfPerson(request.view(), user);
 }
 
 async function update(

@@ -17,6 +17,7 @@ import { whyNoPasskeys } from '../../../src/api/sign-in/passkey-origin.ts';
 import { isoTime } from '../../../src/api/time.ts';
 import { tokenHash } from '../../../src/api/people/token.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
+import type { CommandOf } from '../../../src/ledger/command.ts';
 import type {
   Credential,
   CredentialCommand,
@@ -31,11 +32,13 @@ import { issuerOf } from '../sign-in/issuer-of.ts';
 import { isNewUser, otherAppsOf } from '../sign-in/new-users.ts';
 import { mustFindCollaborator } from './collaborators.ts';
 
+type NewUser = Pick<CommandOf<'credential.set'>, 'isForNewUser' | 'role'>;
+
 const INVITATION_MS = 7 * 24 * 3_600_000;
 
 export const credentialRoutes = [
   route(credentialEndpoints.list, (request) => ok(usable(request).map(credentialResource))),
-  route(credentialEndpoints.invite, async (request, { user }) => created(await invite(request, user))),
+  route(credentialEndpoints.invite, newLink),
   route(credentialEndpoints.firstLink, firstLink),
   route(credentialEndpoints.own, (request) => ok(own(request).map(credentialResource))),
   route(credentialEndpoints.remove, remove),
@@ -59,11 +62,20 @@ export function mustFindCredential(request: ApiRequest, user: UserEmail, id: str
   throw notFound('credential', "Couldn't find that password or passkey.");
 }
 
-async function invite(request: ApiRequest, user: UserEmail, isForNewUser = false): Promise<SignInResource> {
+async function newLink(
+  request: ApiRequest,
+  { user, role }: BodyOf<typeof credentialEndpoints.invite>,
+): Promise<Reply<SignInResource>> {
+  if (role == null) return created(await invite(request, user));
+  mustBeNameOfPerson(request.view(), user);
+  return created(await invite(request, user, { role }));
+}
+
+async function invite(request: ApiRequest, user: UserEmail, newUser: NewUser = {}): Promise<SignInResource> {
   const secret = randomBytes(24).toString('base64url');
   const expiresAt = Date.now() + INVITATION_MS;
   const verifier = { type: 'invitation', secretHash: tokenHash(secret), expiresAt } as const;
-  await set(request, user, 'invitation', verifier, isForNewUser);
+  await set(request, user, 'invitation', verifier, newUser);
   return { path: `/#/welcome/${encodeURIComponent(user)}/${secret}`, expires_at: isoTime(expiresAt) };
 }
 
@@ -78,7 +90,8 @@ async function firstLink(
   if (!isNewUser(view, user)) return ok({ link: null, has_earlier_link: false, other_apps });
   mustBeNameOfPerson(view, user);
   const has_earlier_link = usable(request).some((each) => each.user === user);
-  const made = has_earlier_link && renew !== true ? null : await invite(request, user, true);
+  const made =
+    has_earlier_link && renew !== true ? null : await invite(request, user, { isForNewUser: true });
   if (defer_role !== true && roleOf(request.view(), user) === null)
     await request.command({ type: 'user.set', user, role: 'collaborator' });
   const link = made && { ...made, path: `${made.path}?app=${app.name}` };
@@ -139,7 +152,7 @@ async function set(
   user: UserEmail,
   id: string,
   verifier: Verifier | null,
-  isForNewUser = false,
+  newUser: NewUser = {},
 ): Promise<void> {
   mustHaveLastingAccess(request);
   const { caller } = request;
@@ -150,7 +163,7 @@ async function set(
     verifier,
     keptToken: caller.token,
     by: issuerOf(request),
-    isForNewUser,
+    ...newUser,
   });
 }
 

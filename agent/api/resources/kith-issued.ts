@@ -4,6 +4,7 @@ import {
   issuedResources,
   liveResources,
   type AccessChange,
+  type PassResource,
 } from '../../../src/api/people/pass.ts';
 import { notFound } from '../../../src/errors.ts';
 import type { Source } from '../../../src/ledger/issued/issued-types.ts';
@@ -16,6 +17,7 @@ export const issuedRoutes = [
   route(tokenEndpoints.issued, (request) =>
     ok(liveResources(request.view(), openPasses(request.view()), Date.now())),
   ),
+  route(tokenEndpoints.revokeInvite, revokeInvite),
   route(tokenEndpoints.issuedAt, (request) =>
     ok(issuedResources(request.view(), mustFindHosts(request), Date.now())),
   ),
@@ -25,6 +27,16 @@ export const issuedRoutes = [
   route(tokenEndpoints.endIssuedAt, (request) => end(request, mustFindHosts(request))),
   route(tokenEndpoints.endIssuedBy, (request) => end(request, [mustFindIssuer(request)])),
 ];
+
+async function revokeInvite(request: ApiRequest): Promise<Reply<PassResource>> {
+  const [view, invite] = [request.view(), request.param('invite')];
+  const open = openPasses(view).filter(({ type, id }) => type === 'invite' && id === invite);
+  const [found] = liveResources(view, open, Date.now());
+  // This comes first, because its refusal names the host that has used the invite.
+  await request.command({ type: 'invite.revoke', invite });
+  if (found !== undefined) return ok(found);
+  throw notFound('invite', `Couldn't find the open invite "${invite}".`, 'See `kith tokens --all`');
+}
 
 async function end(request: ApiRequest, sources: readonly Source[]): Promise<Reply<AccessChange>> {
   const before = request.view();

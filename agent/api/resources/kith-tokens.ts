@@ -12,11 +12,11 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { notThere } from './results.ts';
 import { issuerOf } from '../sign-in/issuer-of.ts';
-import { endedLink } from '../../../src/api/people/team.ts';
+import { roleWarning } from '../../../src/api/people/team.ts';
 import { issuerResource } from '../../../src/api/people/issuer.ts';
 
-/** The role of a new user whose token is created without one. */
-const ROLE_DEFAULT = 'member';
+/** Lists a user who has no role yet, and adds nothing to their rights. */
+const ROLE_DEFAULT = 'collaborator';
 
 export const tokenRoutes = [
   route(tokenEndpoints.list, (request) => ok(liveTokens(request).map((token) => show(request, token)))),
@@ -49,7 +49,7 @@ async function create(
     ...show(request, token),
     token: text,
     role: roleOf(request.view(), user) ?? 'collaborator',
-    ...endedLink(before, request.view(), user),
+    ...roleWarning(before, request.view(), user),
   });
 }
 

@@ -11,6 +11,7 @@ import {
   isHostsUser,
   memberResource,
   membersOf,
+  roleWarning,
   teamRef,
   teamResource,
 } from '../../../src/api/people/team.ts';
@@ -23,7 +24,8 @@ import { route } from '../router.ts';
 import { createApp, destroyApp, listVisibleApps, presentApp } from './apps.ts';
 import { transferApp } from './collaborators.ts';
 import { accessChange, type AccessChange } from '../../../src/api/people/pass.ts';
-import { sameUser } from '../../../src/rights.ts';
+import { sameUser, type Role } from '../../../src/rights.ts';
+import { mustLeaveAdmin } from '../../../src/ledger/access/last-admin.ts';
 
 /** Presents the cluster as a single team. The first matching route wins, so literal paths precede `:team`. */
 export const teamRoutes = [
@@ -117,13 +119,20 @@ async function updateTeamApp(
 async function setMember(
   request: ApiRequest,
   { email, role }: BodyOf<typeof teamEndpoints.putMember>,
+  warningOf: typeof endedLink = roleWarning,
 ): Promise<Reply<MemberResource>> {
   const before = request.view();
-  await request.command({ type: 'user.set', user: email, role });
+  await setRole(request, email, role);
   return ok({
     ...memberResource(mustFindMember(request, email)),
-    ...endedLink(before, request.view(), email),
+    ...warningOf(before, request.view(), email),
   });
+}
+
+async function setRole(request: ApiRequest, user: string, role: Role | null): Promise<void> {
+  // The peer that decides may run an older agent, which counts admins who cannot sign in.
+  if (role !== 'admin') mustLeaveAdmin(request.view(), user, request.caller.user);
+  await request.command({ type: 'user.set', user, role });
 }
 
 function listMembers(request: ApiRequest): Reply<readonly MemberResource[]> {
@@ -145,7 +154,7 @@ async function updateMember(
   body: BodyOf<typeof teamEndpoints.updateMember>,
 ): Promise<Reply<MemberResource>> {
   mustFindMember(request, body.email);
-  return setMember(request, body);
+  return setMember(request, body, endedLink);
 }
 
 async function removeMember(
@@ -153,7 +162,7 @@ async function removeMember(
 ): Promise<Reply<MemberResource & { readonly access?: AccessChange }>> {
   const member = mustFindMember(request, request.param('member'));
   const before = request.view();
-  await request.command({ type: 'user.set', user: member.user, role: null });
+  await setRole(request, member.user, null);
   const access = accessChange(before, request.view(), [{ user: member.user }], Date.now());
   return ok({ ...memberResource(member), access });
 }

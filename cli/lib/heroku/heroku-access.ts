@@ -34,7 +34,7 @@ export function tokenOf({ endpoint, world }: Context): string {
   const token = own ?? world.env['KITH_TOKEN'] ?? '';
   if (token !== '') return token;
   throw new CliError('The Heroku CLI requires a token, even for the local agent', {
-    hint: 'Create one with `kith tokens:create USER`, and set KITH_TOKEN to it',
+    hint: 'Create one with `kith tokens:create USER --role ROLE`, and set KITH_TOKEN to it',
   });
 }
 

@@ -39,6 +39,8 @@ export function showPasses(screen: Screen, passes: readonly PassResource[]): voi
       describeIssuer(issued_by),
     ]),
   );
+  if (passes.some(({ type }) => type === 'invite'))
+    screen.note('To revoke an invite or a token, run `kith tokens:revoke ID`');
 }
 
 /** Older agents and repeated requests report no change. */

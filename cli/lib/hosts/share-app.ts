@@ -85,7 +85,8 @@ async function addOrRenew(
   const { user, permissions } = wish;
   const path = await context.appPath('/collaborators');
   try {
-    return { row: await api.post(path, { user, permissions: unchecked(permissions) }) };
+    const body = { user, permissions: unchecked(permissions), ...(wish.wantsLink && { kith_link: true }) };
+    return { row: await api.post(path, body) };
   } catch (error) {
     if (!mayLink || !(error instanceof ApiError && error.status === 422)) throw error;
     const row = await orAbsent(api.get(`${path}/${encodeURIComponent(user)}`));

@@ -7,6 +7,8 @@ const create = z.object({
   user: userName,
   permissions: permissions.nullish(),
   silent: flag.nullish(),
+  /** A request for a sign-in link will follow. If that would be refused, the user is not added. */
+  kith_link: z.boolean().nullish(),
 });
 const update = z.object({ permissions });
 const transfer = z.object({ app: label(200), recipient: userName, silent: z.boolean().nullish() });

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { del, get, json, post, put } from '../endpoint.ts';
-import { label, userName } from '../fields.ts';
+import { label, role, userName } from '../fields.ts';
 import type { SignInResource } from '../monitoring/overview.ts';
 import type { FirstLinkResource } from '../people/sharing.ts';
 import {
@@ -31,7 +31,11 @@ export const credentialEndpoints = {
   invite: post('/kith/invitations', {
     title: 'Create a link that lets a user choose a password',
     needs: 'admin',
-    body: z.object({ user: userName }),
+    body: z.object({
+      user: userName,
+      /** Adds the user with this role. They must be new. */
+      role: role.nullish(),
+    }),
     result: json<SignInResource>(),
   }),
   firstLink: post('/kith/apps/:app/collaborators/:user/link', {

@@ -5,7 +5,7 @@ import { label, role, scopes, userName } from '../fields.ts';
 import type { NewTokenResource, TokenResource } from '../people/token.ts';
 import type { AccessChange, PassResource } from '../people/pass.ts';
 
-/** A user without a role becomes a member, unless `role` is given. */
+/** A user without a role becomes a collaborator, unless `role` is given. */
 const create = z.object({
   user: userName,
   description: label(200).nullish(),
@@ -30,6 +30,11 @@ export const tokenEndpoints = {
     title: 'Revoke a token',
     needs: 'admin',
     result: json<TokenResource>(),
+  }),
+  revokeInvite: del('/kith/invites/:invite', {
+    title: "Revoke a host's unused invite",
+    needs: 'admin',
+    result: json<PassResource>(),
   }),
   issued: get('/kith/issued', {
     title: 'List all tokens, invites, links, passwords and passkeys with their issuers',

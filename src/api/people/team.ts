@@ -67,6 +67,13 @@ export function membersOf(view: View): readonly User[] {
   return [...view.users.values(), ...invited].sort((a, b) => (a.user < b.user ? -1 : 1));
 }
 
+/** Tells the admin that adding a user, or creating their token, has replaced their role. */
+export function roleWarning(before: View, after: View, user: string): { readonly warning?: string } {
+  const [was, is] = [before, after].map(({ users }) => users.get(user.toLowerCase())?.role);
+  if (was === undefined || was === is) return endedLink(before, after, user);
+  return { warning: `${user} was already a user. Their role has changed from ${was} to ${is}` };
+}
+
 /** Tells the admin if a user's new role has ended their link. */
 export function endedLink(before: View, after: View, user: string): { readonly warning?: string } {
   if (!isInvited(before, user) || after.credentials.some((each) => sameUser(each.user, user))) return {};

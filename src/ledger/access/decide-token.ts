@@ -1,10 +1,11 @@
 import { notFound, PlatformError } from '../../errors.ts';
-import type { CommandOf } from '../command.ts';
+import type { CommandContext, CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import type { Token } from './access-types.ts';
-import { mustLeaveAdmin, roleDraft } from './decide-user.ts';
+import { roleDraft } from './decide-user.ts';
+import { mustLeaveAdmin } from './last-admin.ts';
 import { noChanges } from './fold-access.ts';
 import { withEndings } from '../issued/ending-drafts.ts';
 
@@ -12,7 +13,11 @@ import { withEndings } from '../issued/ending-drafts.ts';
  * Creates a token and, if requested, sets its user's role in the same write. A role that is only implied by a token
  * from before roles existed is recorded, so that it survives that token's revocation.
  */
-export function createToken(fold: Fold, command: CommandOf<'token.create'>): readonly OpDraft[] {
+export function createToken(
+  fold: Fold,
+  command: CommandOf<'token.create'>,
+  context: CommandContext,
+): readonly OpDraft[] {
   const { token, hash, user, description, scopes, expiresAt, role, session, by } = command;
   if (fold.view.tokens.has(token)) {
     throw new PlatformError(
@@ -23,7 +28,7 @@ export function createToken(fold: Fold, command: CommandOf<'token.create'>): rea
       },
     );
   }
-  if (role !== null && role !== 'admin') mustLeaveAdmin(fold, user);
+  if (role !== null && role !== 'admin') mustLeaveAdmin(fold.view, user, context.user);
   const name = user.toLowerCase();
   const isSaid = fold.state.access.users.has(name);
   const wanted = role ?? (isSaid ? null : (fold.view.users.get(name)?.role ?? null));

@@ -1,5 +1,5 @@
 import { PlatformError } from '../../errors.ts';
-import { sameUser, type Role } from '../../rights.ts';
+import type { Role } from '../../rights.ts';
 import type { Command, CommandContext } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
@@ -7,7 +7,7 @@ import type { UserEmail } from '../values.ts';
 import { headsOf } from '../register.ts';
 import { collaboratorDraft } from './decide-collaborator.ts';
 import { undelegateDrafts } from '../zones/decide-zone.ts';
-import { OFFICE_PREFIX } from './permissions.ts';
+import { mustLeaveAdmin } from './last-admin.ts';
 import { endLinkDrafts } from './end-links.ts';
 import { firstLinks } from './invited.ts';
 import { credentialDraft } from '../credentials/decide-credential.ts';
@@ -23,7 +23,7 @@ export function setUser(
   { user, role }: Extract<Command, { type: 'user.set' }>,
   by: CommandContext,
 ): readonly OpDraft[] {
-  if (role !== 'admin') mustLeaveAdmin(fold, user);
+  if (role !== 'admin') mustLeaveAdmin(fold.view, user, by.user);
   if (role !== null) return roleDraft(fold, user, role);
   const apps = [...fold.view.apps.values()].filter(({ collaborators }) =>
     collaborators.has(user.toLowerCase()),
@@ -70,15 +70,4 @@ export function roleDraft(fold: Fold, name: UserEmail, role: Role | null): reado
 /** Includes destroyed apps, because they may be restored. */
 function permissionsOf({ state }: Fold, user: UserEmail): readonly OpDraft[] {
   return [...state.apps.values()].flatMap((app) => collaboratorDraft(app, user, null));
-}
-
-/** Throws if the user is the last admin. A cluster without one can be repaired only through a host's local socket. */
-export function mustLeaveAdmin({ view }: Fold, user: UserEmail): void {
-  const admins = [...view.users.values()].filter(
-    (known) => known.role === 'admin' && !known.user.startsWith(OFFICE_PREFIX),
-  );
-  if (admins.length === 0 || admins.some((admin) => !sameUser(admin.user, user))) return;
-  throw new PlatformError('invalid_params', `Cannot remove or demote "${user}": there is no other admin`, {
-    hint: 'Make another user an admin first: `kith members:add EMAIL --role admin`',
-  });
 }

@@ -1,6 +1,6 @@
 /*
  * `kith access:add` gives a new user a link but no role, and using the link makes them a collaborator. Until then they
- * have a collaborator's rights, and `tokens:create` still treats them as new: scripts rely on it to make them a member.
+ * have a collaborator's rights, and any wider role ends the link.
  */
 import type { Credential } from '../credentials/credential-types.ts';
 import type { UserEmail } from '../values.ts';

@@ -1,4 +1,5 @@
 import type { OpId } from '../../ids.ts';
+import type { Role } from '../../rights.ts';
 import type { Sealed, UserEmail } from '../values.ts';
 import type { Issuer } from '../issued/issued-types.ts';
 
@@ -52,6 +53,8 @@ export type CredentialCommand =
       readonly by?: Issuer;
       /** Allows an invitation for a user without a role. See `../access/invited.ts`. */
       readonly isForNewUser?: boolean;
+      /** Adds a new user with this role in the same write. */
+      readonly role?: Role;
     }
   | { readonly type: 'invitation.accept'; readonly proven: OpId; readonly hash: Sealed }
   | {

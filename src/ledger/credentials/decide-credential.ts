@@ -1,6 +1,6 @@
 import { PlatformError } from '../../errors.ts';
 import type { OpId } from '../../ids.ts';
-import { sameUser } from '../../rights.ts';
+import { sameUser, type Role } from '../../rights.ts';
 import type { Token } from '../access/access-types.ts';
 import { isInvited } from '../access/invited.ts';
 import type { CommandOf } from '../command.ts';
@@ -18,10 +18,16 @@ const SESSIONS_MAX = 20;
 
 export function setCredential(
   fold: Fold,
-  { user, id, verifier, keptToken, by, isForNewUser = false }: CommandOf<'credential.set'>,
+  { user, id, verifier, keptToken, by, role, isForNewUser = false }: CommandOf<'credential.set'>,
 ): readonly OpDraft[] {
   const isFirstLink = verifier?.type === 'invitation' && (isForNewUser || isInvited(fold.view, user));
-  if (!fold.view.users.has(user) && !isFirstLink) {
+  const isKnown = fold.view.users.has(user) || isFirstLink;
+  if (isKnown && role !== undefined) {
+    throw new PlatformError('invalid_params', `"${user}" is already a user`, {
+      hint: 'To let them in, choose "New link" under People in the dashboard',
+    });
+  }
+  if (!isKnown && role === undefined) {
     throw new PlatformError('invalid_params', `"${user}" needs a role to sign in`, {
       hint: `An admin can run \`kith members:add ${user} --role collaborator\``,
     });
@@ -33,6 +39,7 @@ export function setCredential(
     (each) => each.user === user && each.type === 'invitation' && each.id !== id,
   );
   return withEndings(fold, [
+    ...(role === undefined ? [] : [firstRoleDraft(fold, user, role)]),
     credentialDraft(fold, user, id, verifier, { keptToken, ...(by && { by }) }),
     ...links.map((link) => credentialDraft(fold, user, link.id, null)),
     ...ended.map(revokeDraft),
@@ -46,16 +53,16 @@ export function acceptInvitation(
 ): readonly OpDraft[] {
   const { user } = mustStillBeValid(fold, proven);
   const others = fold.view.credentials.filter((each) => each.user === user && each.type !== 'password');
-  const role: OpDraft = {
-    parents: headsOf(fold.state.access.users.get(user)),
-    body: { kind: 'user.set', user, role: 'collaborator' },
-  };
   return withEndings(fold, [
-    ...(fold.view.users.has(user) ? [] : [role]),
+    ...(fold.view.users.has(user) ? [] : [firstRoleDraft(fold, user, 'collaborator')]),
     credentialDraft(fold, user, 'password', { type: 'password', hash }, { by: { user, pass: proven } }),
     ...others.map(({ id }) => credentialDraft(fold, user, id, null)),
     ...sessionsOf(fold, user).map(revokeDraft),
   ]);
+}
+
+function firstRoleDraft({ state }: Fold, user: UserEmail, role: Role): OpDraft {
+  return { parents: headsOf(state.access.users.get(user)), body: { kind: 'user.set', user, role } };
 }
 
 /** A session is an ordinary token, so older agents accept it too. */

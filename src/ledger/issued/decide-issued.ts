@@ -1,3 +1,4 @@
+import { PlatformError } from '../../errors.ts';
 import type { OpId, PeerId } from '../../ids.ts';
 import { sameUser } from '../../rights.ts';
 import type { CommandOf } from '../command.ts';
@@ -16,6 +17,16 @@ export function endIssued(fold: Fold, command: CommandOf<'issued.end'>): readonl
   // An invite that is both used and ended means that a host got in across a split.
   for (const { op, usedBy } of fold.view.invites.values()) if (usedBy !== null) ended.delete(op);
   return endDrafts(fold, ended);
+}
+
+export function revokeInvite({ view }: Fold, { invite }: CommandOf<'invite.revoke'>): readonly OpDraft[] {
+  const found = view.invites.get(invite);
+  if (found === undefined) return [];
+  if (found.usedBy === null) return endingDrafts(view, new Set([found.op]));
+  const host = view.members.get(found.usedBy)?.name ?? found.usedBy;
+  throw new PlatformError('invalid_params', `Cannot revoke this invite: "${host}" has joined with it`, {
+    hint: `If you do not trust that host, run \`kith peers:remove ${host}\``,
+  });
 }
 
 export function sweepIssued(fold: Fold): readonly OpDraft[] {

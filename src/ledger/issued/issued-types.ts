@@ -49,5 +49,6 @@ export type Source =
 export type IssuedCommand =
   /** `keep` has ids of tokens. */
   | ({ readonly type: 'issued.end'; readonly keep: readonly string[] } & Source)
+  | { readonly type: 'invite.revoke'; readonly invite: string }
   /** Ends the passes that an ended pass has issued across a split. */
   | { readonly type: 'issued.sweep' };

@@ -17,7 +17,7 @@ export async function clusterAccess(
   const found = parseHost(from, { ...env, KITH_TOKEN: undefined });
   const saved = found.kind === 'http' ? found : { base, token: null, ca: undefined };
   const token = env['KITH_FROM_TOKEN']?.trim() || saved.token;
-  const loginHint = 'Run `kith tokens:create USER` in that cluster, and set KITH_FROM_TOKEN';
+  const loginHint = 'Run `kith tokens:create --mine` in that cluster, and set KITH_FROM_TOKEN';
   if (token === null) throw new UsageError(`No token found for "${label}"`, loginHint);
   if (caFile !== undefined && hasProtocol(from) && !base.startsWith('https:'))
     throw new UsageError('--from-ca needs an https:// address');
