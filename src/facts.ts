@@ -162,6 +162,8 @@ export type PeerFacts = {
   readonly gpus?: number;
   /** Its dynos are processes, whose `$PORT` other computers cannot reach. */
   readonly closesPorts?: true;
+  /** The host shares its networks with strangers, as a rented server does. */
+  readonly hasStrangers?: true;
   /** Why the runtime cannot start dynos now, e.g. because Docker is not responding. Absent while it can. */
   readonly runtimeDown?: string;
   /** The runtime has been down for too long, so this peer's dynos move to other peers. */

@@ -97,6 +97,7 @@ export async function openContext(
   const { store, mesh, past, cluster, arrivals } = storeAndMesh;
 
   const identity = describePeer({
+    ...(config.home != null && { hasStrangers: true }),
     signer: createSigner(seed),
     cluster,
     name: config.name,

@@ -9,7 +9,7 @@ import { findOldInstallation } from '../hosts/upgrades/old-installation.ts';
 
 /** The identity of a peer that has no runtime and no open ports yet. `startLoop` adds both before others hear of it. */
 export function describePeer(
-  known: Pick<PeerIdentity, 'signer' | 'cluster' | 'name' | 'incarnation'>,
+  known: Pick<PeerIdentity, 'signer' | 'cluster' | 'name' | 'incarnation' | 'hasStrangers'>,
 ): PeerIdentity {
   const oldInstallation = findOldInstallation();
   return {

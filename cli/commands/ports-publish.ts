@@ -1,7 +1,13 @@
 import { rangeText } from '../../src/ledger/published-ports/port-range.ts';
 import { parsePortSpec } from '../../src/network/routing/published/port-spec.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { insideText, outsideText } from '../../src/api/routing/published-port-text.ts';
+import {
+  admitsText,
+  insideText,
+  outsideText,
+  publishCommand,
+} from '../../src/api/routing/published-port-text.ts';
+import { warnIfUnlimited } from '../lib/network/unlimited-port.ts';
 import { warnOfUnknownType } from '../lib/dynos/unknown-type.ts';
 
 export default defineCommand({
@@ -11,16 +17,22 @@ export default defineCommand({
     port: { is: 'required', summary: 'OUTSIDE[:INSIDE][/udp], each a port or a range such as 5000-5010' },
   },
   flags: {
+    allow: {
+      kind: 'string',
+      value: 'WHO',
+      summary:
+        "everyone, networks such as home,10.8.0.0/24, or app for the app's rule allow (default for a new port)",
+    },
     'proxy-protocol': {
       kind: 'boolean',
       summary: "tell the dyno each client's address with version 2 of the PROXY protocol",
     },
   },
   details:
-    "Every host accepts the port and passes it to a dyno, wherever that runs. Without INSIDE, an image gets the same port, and a pushed app gets it on $PORT. Anyone who reaches a host can connect, whatever the app's routing rules. Where the network helper runs, it opens the port ahead of ufw's rules, so `ufw deny` has no effect. Only admins can publish ports.",
+    "Every host accepts the port and passes it to a dyno, wherever that runs. Without INSIDE, an image gets the same port, and a pushed app gets it on $PORT. The port admits what the app's rules `allow` and `deny` admit, which is everyone if it has none. Logins do not apply. Publish a port again to change it, or to open it on a rented server that has joined since. Where the network helper runs, it opens the port ahead of ufw's rules, so `ufw deny` has no effect. Only admins can publish ports.",
   examples: [
     'kith ports:publish dns 53/udp -a pihole',
-    'kith ports:publish server 2222:22 -a gitea',
+    'kith ports:publish server 2222:22 --allow everyone -a gitea',
     'kith ports:publish broker 1883 --proxy-protocol -a mqtt',
   ],
   async run(context) {
@@ -33,17 +45,22 @@ export default defineCommand({
     const body = { type, protocol, port: first, count, inside, proxy_protocol: flags['proxy-protocol'] };
     const port = await screen.progress(
       `Publishing ${screen.paintErr.cyan(rangeText(spec))} for ${screen.app(app)}`,
-      () => api.post(path, body),
+      () => api.post(path, { ...body, ...(flags.allow !== undefined && { allow: flags.allow }) }),
     );
     await warnOfUnknownType(context, type);
+    warnIfUnlimited(screen, port, flags.allow);
     if (screen.isJson) return screen.json(port);
     screen.line(`${screen.paint.cyan(outsideText(port))} goes to ${insideText(port)} of ${type}`);
     for (const { severity, message, hint } of port.problems) {
       if (severity === 'info') screen.note(`${message}. ${hint}`);
       else screen.warn(`${message}. ${hint}`);
     }
+    const other = (port.admits?.allow.length ?? 0) === 0 ? 'home' : 'everyone';
     screen.note(
-      "Anyone who reaches a host can connect. Published ports bypass the app's routing rules. On hosts with the network helper they also bypass ufw, even `ufw deny`.",
+      `It admits ${admitsText(port)}. To change that, run \`${publishCommand(port)} --allow ${other}\``,
+    );
+    screen.note(
+      "Published ports bypass the app's login. On hosts with the network helper they also bypass ufw, even `ufw deny`.",
     );
   },
 });

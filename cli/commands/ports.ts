@@ -1,7 +1,12 @@
 import { ApiError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
-import { insideText, outsideText } from '../../src/api/routing/published-port-text.ts';
+import {
+  admitsText,
+  insideText,
+  outsideText,
+  publishCommand,
+} from '../../src/api/routing/published-port-text.ts';
 
 export default defineCommand({
   flags: {
@@ -43,14 +48,22 @@ export default defineCommand({
     if (published.length === 0) return;
     if (internal.length > 0) screen.line('');
     screen.table(
-      ['APP', 'TYPE', 'PUBLISHED', 'INSIDE', 'DYNOS UP'],
+      ['APP', 'TYPE', 'PUBLISHED', 'INSIDE', 'DYNOS UP', 'ADMITS'],
       published.map((port) => [
         screen.paint.cyan(port.app.name),
         port.type,
         `${outsideText(port)}${port.state === 'conflict' ? ' (conflict: see kith doctor)' : ''}`,
         insideText(port),
         `${port.dynos.up} of ${port.dynos.wanted}`,
+        admitsText(port),
       ]),
     );
+    for (const port of published) {
+      const closed = port.admits?.closed_on ?? [];
+      if (closed.length > 0)
+        screen.note(
+          `To open ${outsideText(port)} on ${closed.join(', ')} too, run \`${publishCommand(port)}\``,
+        );
+    }
   },
 });

@@ -7,13 +7,14 @@ x-kith:
     - Open it now, because the first visitor creates the administrator. Keep the ports 80 and 53.
     - Give it an address that follows it, with `kith addresses:add ADDRESS -a ${COMPOSE_PROJECT_NAME}`.
     - Enter that address as the DNS server in your router. Keep another DNS server for Kith's hosts.
-    - It answers everyone who reaches port 53, so keep that port closed to the internet.
 
 services:
   app:
     x-kith:
       app: ${COMPOSE_PROJECT_NAME}
       http_port: 80
+      # The cluster's hosts and containers may use it too.
+      allow: { 53: 'home,dynos' }
     image: adguard/adguardhome:latest
     ports: [80, '53:53', '53:53/udp']
     environment:

@@ -5,7 +5,7 @@ x-kith:
   memory_source: https://docs.gitea.com/
   notes:
     - Open it now, because the first visitor creates the administrator.
-    - Clone and push over HTTP or HTTPS. For SSH, run `kith ports:publish web 2222:22 -a ${COMPOSE_PROJECT_NAME}` and `kith config:set GITEA__server__DISABLE_SSH=false GITEA__server__SSH_PORT=2222 -a ${COMPOSE_PROJECT_NAME}`.
+    - Clone and push over HTTP or HTTPS. For SSH, run `kith ports:publish web 2222:22 --allow everyone -a ${COMPOSE_PROJECT_NAME}` and `kith config:set GITEA__server__DISABLE_SSH=false GITEA__server__SSH_PORT=2222 -a ${COMPOSE_PROJECT_NAME}`.
     - Its users' webhooks can reach your home network, so turn off registration before you open it to strangers.
 
 services:

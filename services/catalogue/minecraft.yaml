@@ -14,6 +14,7 @@ services:
     x-kith:
       app: ${COMPOSE_PROJECT_NAME}
       http_port: false
+      allow: { 25565: everyone }
     image: itzg/minecraft-server:latest
     ports: ['25565:25565']
     environment:

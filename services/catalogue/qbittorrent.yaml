@@ -17,6 +17,7 @@ services:
     x-kith:
       app: ${COMPOSE_PROJECT_NAME}
       http_port: 8080
+      allow: { 6881: everyone }
       folders:
         /data: ${MEDIA}
     image: lscr.io/linuxserver/qbittorrent:latest

@@ -14,6 +14,7 @@ services:
     x-kith:
       app: ${COMPOSE_PROJECT_NAME}
       http_port: 8384
+      allow: { 22000: everyone }
     image: syncthing/syncthing:latest
     # Other devices show this name.
     hostname: ${COMPOSE_PROJECT_NAME}

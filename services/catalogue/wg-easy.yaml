@@ -17,6 +17,7 @@ services:
     x-kith:
       app: ${COMPOSE_PROJECT_NAME}
       http_port: 51821
+      allow: { 51820: everyone }
     image: ghcr.io/wg-easy/wg-easy:15
     ports: [51821, '51820:51820/udp']
     environment:

@@ -56,6 +56,7 @@ export type PeerIdentity = {
     | 'stacks'
     | 'gpus'
     | 'closesPorts'
+    | 'hasStrangers'
     | 'docker'
     | 'labels'
     | 'capacity'

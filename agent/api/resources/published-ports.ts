@@ -9,10 +9,13 @@ import { notFound } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { portClaims, type PortClaim } from '../../../src/ledger/published-ports/port-claims.ts';
 import { rangeKey } from '../../../src/ledger/published-ports/port-range.ts';
+import { AS_APP, EVERYONE } from '../../../src/ledger/published-ports/published-types.ts';
+import { parseNetworks } from '../../../src/api/routing/parse-rule.ts';
+import { CHECKS } from './routing.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { PUBLISHED_PORTS } from '../../../src/api/hosts/versioned-features.ts';
+import { LIMITED_PORTS, PUBLISHED_PORTS } from '../../../src/api/hosts/versioned-features.ts';
 import { ignoredFeatures } from '../../../src/monitoring/problems/checks/older-agents.ts';
 import { problemResource } from '../../../src/monitoring/problems/problem.ts';
 import { bypassProblems } from '../../../src/monitoring/problems/checks/ways.ts';
@@ -30,6 +33,9 @@ async function publish(
 ): Promise<Reply<PublishResult>> {
   const { localPeer } = request.api;
   const range = { protocol: body.protocol ?? 'tcp', first: body.port, count: body.count ?? 1 };
+  const before = request.app().published.get(rangeKey(range));
+  const asked = body.allow == null ? null : parseAllow(body.allow);
+  const allow = asked ?? (before === undefined ? AS_APP : before.allow);
   await request.command({
     type: 'port.publish',
     app: request.app().id,
@@ -37,10 +43,12 @@ async function publish(
     ...range,
     inside: body.inside ?? null,
     hasProxyProtocol: body.proxy_protocol ?? false,
+    ...(allow !== undefined && { allow }),
+    isForAllHosts: body.all_hosts ?? (asked === null || asked === EVERYONE),
   });
   const examinations = await localPeer.examine({ published: rangeKey(range) });
   const result: PublishResult = {
-    ...publishedPortResource(mustFind(request, rangeKey(range)), localPeer.peers()),
+    ...publishedPortResource(request.view(), mustFind(request, rangeKey(range)), localPeer.peers()),
     problems: [
       // An older agent ignores the focus.
       ...examinations
@@ -51,17 +59,22 @@ async function publish(
         [],
         (way) => way.tag === 'published_port' && rangeKey(way.port) === rangeKey(range),
       ),
-      ...ignoredFeatures(request.view(), localPeer.peers(), [PUBLISHED_PORTS]),
+      ...ignoredFeatures(request.view(), localPeer.peers(), [PUBLISHED_PORTS, LIMITED_PORTS]),
     ].map(problemResource),
   };
   return created(result);
+}
+
+function parseAllow(text: string): string {
+  if (text === AS_APP || text === EVERYONE) return text;
+  return parseNetworks('allow', text, CHECKS, `. Or use only ${EVERYONE}, or ${AS_APP} for the app's rules`);
 }
 
 async function unpublish(request: ApiRequest): Promise<Reply<PublishedPortResource>> {
   const claim = mustFind(request, `${request.param('port')}/${request.param('protocol')}`);
   const { protocol, first } = claim.port;
   await request.command({ type: 'port.unpublish', app: claim.app.id, protocol, first });
-  return ok(publishedPortResource(claim, request.peers()));
+  return ok(publishedPortResource(request.view(), claim, request.peers()));
 }
 
 function mustFind(request: ApiRequest, key: string): PortClaim {
@@ -80,5 +93,5 @@ function allOf(request: ApiRequest, apps: readonly App[]): readonly PublishedPor
   return portClaims(request.view())
     .filter(({ app }) => ids.has(app.id))
     .sort((a, b) => a.port.first - b.port.first || a.port.protocol.localeCompare(b.port.protocol))
-    .map((claim) => publishedPortResource(claim, request.peers()));
+    .map((claim) => publishedPortResource(request.view(), claim, request.peers()));
 }

@@ -39,7 +39,7 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 const PASSWORDS_AT_ONCE_MAX = 50;
 const LOOKUP_MS = 5_000;
 
-const CHECKS: RuleChecks = {
+export const CHECKS: RuleChecks = {
   isNetwork(text) {
     const [, base = '', bits = '0'] = /^([^/%]+)(?:\/(\d{1,3}))?$/.exec(text) ?? [];
     return isIP(base) !== 0 && Number(bits) <= (isIP(base) === 4 ? 32 : 128);

@@ -9,6 +9,7 @@ import { HelperError, type NetworkHelper } from '../lib/network-helper/client.ts
 import { hostNetworks } from '../lib/network-helper/host-networks.ts';
 import { DOCKER_DROPS_FORWARDS, LEASE_SECONDS } from '../lib/network-helper/requests.ts';
 import { boundSockets } from '../lib/bound-sockets.ts';
+import type { Origins } from '../router/gate/origins.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import type { KeptChore } from '../../lib/chores/chore-types.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
@@ -34,6 +35,10 @@ type Parts = {
   readonly log: Logger;
 };
 
+type Routes = Pick<RouteTable, 'published' | 'floating' | 'sleepers'> & {
+  readonly sources: ConstructorParameters<typeof Origins>[0];
+};
+
 /** `until` is the end of the lease, in mono ms. */
 type Grant = { readonly shortcut: Shortcut; readonly until: number };
 
@@ -48,7 +53,7 @@ export class ForwardKeeper implements Disposable {
   problem: ForwardProblem | null = null;
   readonly #parts: Parts;
   readonly #renewing: KeptChore;
-  #routes: Pick<RouteTable, 'published' | 'floating' | 'sleepers'> | null = null;
+  #routes: Routes | null = null;
   #shortcuts: readonly Shortcut[] = [];
   #ports: PortReport = { listening: [], failed: [] };
   /** The shortcuts that the kernel may have, by `keyOf`. */
@@ -101,11 +106,11 @@ export class ForwardKeeper implements Disposable {
     while (this.#stale().some(({ isOpen }) => isOpen) && !signal.aborted) await pause(POLL_MS, signal);
   }
 
-  follow(
-    { published = {}, floating = [], sleepers = [] }: RouteTable,
-    wanted: readonly Shortcut[] = [],
-  ): void {
-    const routes = { published, floating, sleepers };
+  follow(table: RouteTable, wanted: readonly Shortcut[] = []): void {
+    const { published = {}, floating = [], sleepers = [], dynoNetworks = [], dynoHosts = [], home } = table;
+    const isLimited = Object.values(published).some(({ access }) => access !== undefined);
+    const sources = isLimited ? { dynoNetworks, dynoHosts, ...(home !== undefined && { home }) } : {};
+    const routes = { published, floating, sleepers, sources };
     const shortcuts = this.#parts.wantsShortcuts ? wanted : [];
     if (JSON.stringify(routes) === JSON.stringify(this.#routes) && dequal(shortcuts, this.#shortcuts)) return;
     this.#shortcuts = shortcuts;
@@ -221,7 +226,15 @@ export class ForwardKeeper implements Disposable {
     if (router.published === null) return this.#granted.size > 0 ? { forwards: [], openings: [] } : null;
     const sockets = sharesNetwork ? { tcp: await boundSockets('tcp'), udp: await boundSockets('udp') } : null;
     const addresses = hostNetworks().filter(({ address }) => routes.floating?.includes(address) !== true);
-    return planForwards(routes, router.published, { addresses, sockets });
+    const report = router.published;
+    const limited = Object.entries(routes.published ?? {}).flatMap(([key, { access }]) =>
+      access === undefined ? [] : { key, access },
+    );
+    const admitted =
+      limited.length === 0
+        ? {}
+        : (await import('./admitted-blocks.ts')).blocksByPort(routes.sources, limited);
+    return planForwards({ ...routes, admitted }, report, { addresses, sockets });
   }
 }
 

@@ -12,9 +12,13 @@ const publish = z.object({
   count: number.nullish(),
   inside: number.nullish(),
   proxy_protocol: z.boolean().nullish(),
+  /** `app`, `everyone`, or networks as in the routing rule `allow`. By default `app`, or what the port has. */
+  allow: label(16_000).nullish(),
+  /** Also opens it on rented servers that have joined since. By default true, unless `allow` limits the port. */
+  all_hosts: z.boolean().nullish(),
 });
 
-/** Every host accepts a published port from any client, and passes it to a process type. */
+/** Every host accepts a published port from the clients that it admits, and passes it to a process type. */
 export const publishedPortEndpoints = {
   listAll: get('/kith/published-ports', {
     title: 'List the published ports of all apps',

@@ -20,6 +20,7 @@ import { variantsOf } from '../../ledger/releases/variants.ts';
 import { isMarkedExtra } from '../../lib/databases/servers.ts';
 import { beganInDatabaseZero } from '../../data/databases/redis/database-zero.ts';
 import { liveAddons } from '../../ledger/addons/attachments.ts';
+import { portAccess } from '../../ledger/published-ports/port-access.ts';
 import { rootApps } from '../../ledger/ways/root-apps.ts';
 import { sparedTargets } from '../../ledger/backups/spared-targets.ts';
 
@@ -48,6 +49,15 @@ export const PUBLISHED_PORTS: Feature = {
   effect: ': it accepts none, and its dynos get no traffic from them',
   isUsed: inApps(({ published }) => published.size > 0),
   harm: 'own-dynos',
+};
+
+export const LIMITED_PORTS: Feature = {
+  format: formats.FORMAT_WITH_SAFE_DEFAULTS,
+  name: 'the allowed networks of published ports',
+  effect: ', and lets everyone connect to them',
+  isUsed: inApps((app) =>
+    app.published.values().some((port) => port.allow !== undefined && portAccess(app, port).allow.length > 0),
+  ),
 };
 
 export const VERSIONED_FEATURES: readonly Feature[] = [
@@ -115,6 +125,7 @@ export const VERSIONED_FEATURES: readonly Feature[] = [
     harm: 'own-dynos',
   },
   PUBLISHED_PORTS,
+  LIMITED_PORTS,
   {
     format: formats.FORMAT_WITH_WAYS_IN,
     name: 'private names',

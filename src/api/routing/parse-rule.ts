@@ -102,10 +102,7 @@ export function parseRuleKey(key: string): string {
 export function parseRuleValue(key: string, value: string, checks: RuleChecks): string {
   switch (key.split(':', 1)[0] ?? '') {
     case 'allow':
-      return parseList(key, value, (entry) => {
-        if (entry === 'home' || entry === 'dynos' || checks.isNetwork(entry)) return entry;
-        throw invalid('network', entry, 'Use addresses, networks such as 192.168.1.0/24, home or dynos');
-      });
+      return parseNetworks(key, value, checks);
     case 'deny':
       return parseList(key, value, (entry) => {
         if (checks.isNetwork(entry)) return entry;
@@ -209,6 +206,14 @@ function parsePrefix(text: string): string {
     text,
     'Use a path such as /api, which includes all paths below it. Percent-encode other characters',
   );
+}
+
+/** @param more continues the hint */
+export function parseNetworks(key: string, value: string, checks: RuleChecks, more = ''): string {
+  return parseList(key, value, (entry) => {
+    if (entry === 'home' || entry === 'dynos' || checks.isNetwork(entry)) return entry;
+    throw invalid('network', entry, `Use addresses, networks such as 192.168.1.0/24, home or dynos${more}`);
+  });
 }
 
 function parseList(key: string, value: string, parse: (entry: string) => string): string {

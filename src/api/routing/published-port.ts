@@ -1,6 +1,8 @@
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { FORMAT_WITH_WAYS_IN } from '../../ledger/format.ts';
 import { insideOf } from '../../ledger/published-ports/inside-port.ts';
+import { hasJoinedLater, portAccess } from '../../ledger/published-ports/port-access.ts';
+import type { View } from '../../ledger/view.ts';
 import { type PortClaim } from '../../ledger/published-ports/port-claims.ts';
 import type { Protocol } from '../../ledger/published-ports/published-types.ts';
 import { appRef, type AppRef } from '../app.ts';
@@ -19,6 +21,16 @@ export type PublishedPortResource = {
   /** The dyno's port for `port`. Null for its $PORT. */
   readonly inside: number | null;
   readonly proxy_protocol: boolean;
+  /** `app`, `everyone`, or the port's own networks. Null for a port from before Kith 0.25, which ignores the app's rules. */
+  readonly allow?: string | null;
+  /** Whom it admits now. Absent from older agents, whose ports admit everyone. */
+  readonly admits?: {
+    /** A client must be in each of these lists of networks. */
+    readonly allow: readonly (readonly string[])[];
+    readonly deny: readonly string[];
+    /** The rented servers that joined after the port was published. There it admits only clients at home. */
+    readonly closed_on: readonly string[];
+  };
   /** `conflict`: an overlapping range was published first, during a partition. This one has no effect. */
   readonly state: 'published' | 'conflict';
   readonly dynos: { readonly up: number; readonly wanted: number };
@@ -29,6 +41,7 @@ export type PublishedPortResource = {
 export type PublishResult = PublishedPortResource & { readonly problems: readonly ProblemResource[] };
 
 export function publishedPortResource(
+  view: View,
   { app, port, lostTo }: PortClaim,
   peers: readonly PeerStatus[],
 ): PublishedPortResource {
@@ -40,6 +53,12 @@ export function publishedPortResource(
     .flatMap(({ facts }) => (facts && dynosByApp(facts).get(app.id)) ?? [])
     .filter((dyno) => dyno.type === type && dyno.phase === 'up')
     .filter((dyno) => inside !== null || dyno.port !== null);
+  const { allow, deny } = portAccess(app, port);
+  const closed = peers.flatMap(({ verdict, facts }) =>
+    verdict !== 'gone' && facts?.hasStrangers === true && hasJoinedLater(view, port, facts.peer)
+      ? facts.name
+      : [],
+  );
   return {
     app: appRef(app),
     type,
@@ -48,6 +67,8 @@ export function publishedPortResource(
     count,
     inside,
     proxy_protocol: port.hasProxyProtocol,
+    allow: port.allow ?? null,
+    admits: { allow, deny, closed_on: closed.toSorted() },
     state: lostTo === null ? 'published' : 'conflict',
     dynos: { up: up.length, wanted: app.formation.get(type)?.quantity ?? 0 },
     created_at: isoTime(port.since),

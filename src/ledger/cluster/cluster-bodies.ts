@@ -11,7 +11,12 @@ export const clusterBodies: BodySchemas<ClusterBody> = {
     caKey: bytes,
     safeguards: z.array(name).optional(),
   }),
-  'member.admit': z.object({ peer, invite: name.nullable(), name }),
+  'member.admit': z.object({
+    peer,
+    invite: name.nullable(),
+    name,
+    isAfterPorts: z.literal(true).exactOptional(),
+  }),
   'member.remove': z.object({ peer, cut: z.record(text(64), z.number().int().min(-1)) }),
   'stack.set': z.object({
     name,

@@ -18,6 +18,7 @@ export type ClusterBody =
       readonly peer: PeerId;
       readonly invite: string | null;
       readonly name: string;
+      readonly isAfterPorts?: true;
     }
   /**
    * `cut` has the last sequence number that still counts in each epoch of the peer's log. Later ops are stored but
@@ -85,6 +86,8 @@ export type Member = {
   /** The parents for the next op about this member. */
   readonly heads: readonly OpId[];
   readonly since: Hlc;
+  /** It joined after the published ports that name no hosts, and after the upgrade to format 24. */
+  readonly isAfterPorts?: true;
 };
 
 /** The root file system for Docker dynos and builds on one architecture. */

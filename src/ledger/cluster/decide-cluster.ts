@@ -57,7 +57,12 @@ export function admitMember({ view }: Fold, command: CommandOf<'member.admit'>):
     });
   }
   if (invite !== null) mustOpenInvite(view, invite);
-  return [{ parents: known?.heads ?? [], body: { kind: 'member.admit', peer, invite, name } }];
+  // Apps in the trash count too, because their ports return with them.
+  const isAfterPorts = view.apps
+    .values()
+    .some(({ published }) => published.values().some(({ hosts }) => hosts === undefined));
+  const body = { kind: 'member.admit', peer, invite, name, ...(isAfterPorts && { isAfterPorts }) } as const;
+  return [{ parents: known?.heads ?? [], body }];
 }
 
 /** The removed peer's ops still count up to the last one that this peer holds. */

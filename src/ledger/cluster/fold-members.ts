@@ -100,6 +100,7 @@ class Court {
       state: isRemoved ? 'removed' : 'member',
       heads: headsOf(register),
       since: winner.hlc,
+      ...('isAfterPorts' in winner.value && { isAfterPorts: true }),
     });
     if (isRemoved) this.cuts.set(peer, widestCut(register));
     else this.cuts.delete(peer);

@@ -72,6 +72,7 @@ export const setting: z.ZodType<Setting> = z.discriminatedUnion('kind', [
       type: processType,
       inside: count.nullable(),
       hasProxyProtocol: z.boolean(),
+      allow: text(16_000).exactOptional(),
     }),
   ),
   shape('job', jobSpec),

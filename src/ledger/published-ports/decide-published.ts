@@ -1,3 +1,4 @@
+import { dequal } from 'dequal';
 import { PlatformError } from '../../errors.ts';
 import { mustApp } from '../apps/decide-app.ts';
 import type { CommandOf } from '../command.ts';
@@ -21,7 +22,7 @@ const INTERNAL: PortRange = {
 /** Publishes ports for a process type, which need not be deployed yet. Replaces the app's range with the same start. */
 export function publishPort(fold: Fold, command: CommandOf<'port.publish'>): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
-  const { protocol, first, count, inside, hasProxyProtocol } = command;
+  const { protocol, first, count, inside, hasProxyProtocol, allow } = command;
   const port = { type: mustType(command.process), protocol, first, count, inside, hasProxyProtocol };
   const refuse = (code: 'invalid_params' | 'conflict', found: string, hint: string): never => {
     throw new PlatformError(code, `Cannot publish ${rangeText(port)} for "${app.name}": ${found}`, { hint });
@@ -68,12 +69,18 @@ export function publishPort(fold: Fold, command: CommandOf<'port.publish'>): rea
       'Use a smaller range, or see `kith ports --all`',
     );
   }
-  if (
-    before !== undefined &&
-    Object.entries(port).every(([field, value]) => Reflect.get(before, field) === value)
-  )
-    return [];
-  const body = { kind: 'port.publish', app: app.id, since: before?.since ?? null, ...port } as const;
+  const members = [...fold.view.members.values()].flatMap((each) =>
+    each.state === 'member' ? each.peer : [],
+  );
+  const hosts = before === undefined || command.isForAllHosts === true ? members.toSorted() : before.hosts;
+  const next = {
+    since: before?.since ?? null,
+    ...port,
+    ...(allow !== undefined && { allow }),
+    ...(hosts !== undefined && { hosts }),
+  };
+  if (dequal(before, next)) return [];
+  const body = { kind: 'port.publish', app: app.id, ...next } as const;
   return [{ parents: headsOf(state.published.get(rangeKey(port))), body }];
 }
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { atApp, type Area } from '../area.ts';
-import { app, count, processType } from '../body-fields.ts';
+import { app, count, peer, processType, text } from '../body-fields.ts';
 import { writtenBy } from '../register.ts';
 import { publishPort, unpublishPort } from './decide-published.ts';
 import { rangeKey } from './port-range.ts';
@@ -23,6 +23,8 @@ export const publishedPortArea: Area<PublishedPortBody, PublishedPortCommand> = 
         type: processType,
         inside: number.nullable(),
         hasProxyProtocol: z.boolean(),
+        allow: text(16_000).exactOptional(),
+        hosts: z.array(peer).exactOptional(),
         since: count.nullable(),
       })
       .refine((body) => Math.max(body.first, body.inside ?? 0) + body.count - 1 <= PORT_MAX),

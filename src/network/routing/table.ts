@@ -1,5 +1,6 @@
 import type { AppId, DynoId, PeerId } from '../../ids.ts';
 import type { AcmeChallenge } from '../../ledger/domains/acm-types.ts';
+import type { PortAccess } from '../../ledger/published-ports/port-access.ts';
 import type { PortRange } from '../../ledger/published-ports/published-types.ts';
 import type { Place } from '../../place.ts';
 import type { Hosts } from './hosts.ts';
@@ -101,6 +102,8 @@ export type OpenLookups = {
 export type PublishedRoute = InternalPortRoute &
   PortRange & {
     readonly hasProxyProtocol: boolean;
+    /** Absent if the port admits everyone. */
+    readonly access?: PortAccess;
     /** The app's own floating addresses. */
     readonly addresses: readonly string[];
   };

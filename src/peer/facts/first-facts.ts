@@ -14,6 +14,7 @@ export function firstFacts(identity: PeerIdentity): PeerFacts {
     isolation,
     ...(stacks === undefined ? {} : { stacks }),
     ...(identity.oldInstallation === undefined ? {} : { oldInstallation: identity.oldInstallation }),
+    ...(identity.hasStrangers && { hasStrangers: true }),
     ...(identity.gpus === undefined ? {} : { gpus: identity.gpus }),
     ...(identity.closesPorts === true && { closesPorts: true }),
     ...(identity.docker === undefined ? {} : { docker: identity.docker }),

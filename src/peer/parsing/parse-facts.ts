@@ -182,6 +182,7 @@ const facts = z.looseObject({
     })
     .exactOptional(),
   oldInstallation: z.string().max(64).exactOptional(),
+  hasStrangers: z.literal(true).exactOptional(),
   gpus: z.number().int().min(0).exactOptional(),
   closesPorts: z.literal(true).exactOptional(),
   runtimeDown: z.string().max(512).exactOptional(),

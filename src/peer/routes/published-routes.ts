@@ -1,5 +1,6 @@
 import type { NetworkedDyno } from '../../interfaces/group-network.ts';
 import { insideOf } from '../../ledger/published-ports/inside-port.ts';
+import { portAccessAt } from '../../ledger/published-ports/port-access.ts';
 import { servedClaims, type PortClaim } from '../../ledger/published-ports/port-claims.ts';
 import { overlaps, rangeKey } from '../../ledger/published-ports/port-range.ts';
 import type { PortRange } from '../../ledger/published-ports/published-types.ts';
@@ -25,6 +26,7 @@ export function publishedRoutes(
   if (claims.length === 0) return {};
   const candidates = candidatesOf(index, state.self, new Set(claims.map(({ app }) => app.id)));
   const floating = [...view.addresses.values()];
+  const self = { peer: state.self, hasStrangers: state.identity.hasStrangers === true };
   const published: Record<string, PublishedRoute> = {};
   for (const claim of claims) {
     const { app, port } = claim;
@@ -37,7 +39,8 @@ export function publishedRoutes(
       return candidateAt(each, host, insideOf(app, port));
     });
     const addresses = floating.filter((each) => each.app === app.id).map(({ address }) => address);
-    const range = { protocol, first, count, hasProxyProtocol, addresses };
+    const access = portAccessAt(view, app, port, self);
+    const range = { protocol, first, count, hasProxyProtocol, addresses, ...(access !== null && { access }) };
     published[rangeKey(port)] = { ...routePort(state, app, type, atPort), ...range };
   }
   return { published, floating: floating.map(({ address }) => address) };

@@ -51,7 +51,7 @@ function chainLines(
 ): string[] {
   if (matches.length === 0 && !present.includes(`-N ${chain}`)) return [];
   const unlinks = present.filter((line) => line.endsWith(` -j ${chain}`)).map((line) => `-D${line.slice(2)}`);
-  const rules = matches.map((match) => `-A ${chain} ${match} -j ACCEPT`);
+  const rules = [...new Set(matches)].map((match) => `-A ${chain} ${match} -j ACCEPT`);
   return [
     `:${chain} - [0:0]`,
     ...unlinks,

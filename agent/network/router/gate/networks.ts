@@ -2,10 +2,12 @@ import { BlockList, isIP } from 'node:net';
 
 /** Addresses and CIDR blocks. Other text, such as a hostname, matches nothing. */
 export class Networks {
+  readonly given: readonly string[];
   readonly #ranges = new BlockList();
   readonly #isEmpty: boolean;
 
   constructor(ranges: readonly string[]) {
+    this.given = ranges;
     const blocks = ranges.flatMap((range) => parseBlock(range) ?? []);
     this.#isEmpty = blocks.length === 0;
     for (const { base, bits, family } of blocks) this.#ranges.addSubnet(base, bits, family);

@@ -1,4 +1,5 @@
 import { networkInterfaces } from 'node:os';
+import type { PortAccess } from '../../../../src/ledger/published-ports/port-access.ts';
 import { visitorOf, type Visitor } from '../../../../src/network/routing/gate/visitor.ts';
 import type { Header } from '../../../../src/network/routing/http1/http-syntax.ts';
 import type { RouteTable } from '../../../../src/network/routing/table.ts';
@@ -111,6 +112,18 @@ export class Origins {
       this.#denied.set(deny, networks);
     }
     return (address.includes(':') ? networks.all : networks.ipv4).includes(address);
+  }
+
+  /** Whether a published port admits a client. */
+  admitsToPort({ allow, deny, isHomeOnly }: PortAccess, address: string): boolean {
+    if (this.denies(deny, address) || (isHomeOnly && !this.isHome(address))) return false;
+    return allow.every((list) => this.admits(list, { address, isForwarded: false }));
+  }
+
+  /** All networks on which `admitsToPort` depends, besides those of its rules. The kernel's forwards rely on this. */
+  ranges(): readonly string[] {
+    const own = (this.#own ??= ownNetworks(this.#home === null));
+    return [...(this.#home ?? PRIVATE).given, ...own.given, ...this.#dynoRanges];
   }
 
   /** @param allow an app's rule `allow` */

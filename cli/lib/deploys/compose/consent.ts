@@ -200,7 +200,7 @@ function cautionsFor(wishes: readonly Wish[]): readonly string[] {
   const cautions: string[] = [];
   if (wishes.some(({ kind, privilege }) => kind === 'ports' || privilege?.kind === 'host_network'))
     cautions.push(
-      "Open ports and the host's network answer everyone who reaches a host. On a rented server, that is the whole internet.",
+      "The host's network, and open ports that no binding or `allow` limits, answer everyone who reaches a host. On a rented server, that is the whole internet.",
     );
   if (wishes.some(({ privilege }) => privilege?.kind === 'capability'))
     cautions.push(

@@ -1,8 +1,10 @@
 /*
  * A relay hides the client from the dyno. Where the dyno is local, the kernel therefore forwards its packets (DNAT), which
- * never reach the router. The router keeps listening, so it takes over whenever a forward is missing.
+ * never reach the router. The router keeps listening, so it takes over whenever a forward is missing. A port that admits
+ * only some clients is forwarded only for those, and the router refuses the others.
  */
 import type { PortRange } from '../../../ledger/published-ports/published-types.ts';
+import { isInNetwork } from '../../../lib/outside/ip-address.ts';
 import { isEveryAddress } from '../../../place.ts';
 import type { PublishedRoute, RouteTable, RouteTarget } from '../table.ts';
 import type { PublishedReport, RangeReport } from './report-types.ts';
@@ -39,7 +41,10 @@ export type HostNetwork = {
   readonly sockets: Readonly<Record<PortRange['protocol'], readonly BoundSocket[]>> | null;
 };
 
-type Routes = Pick<RouteTable, 'published' | 'floating' | 'sleepers'>;
+type Routes = Pick<RouteTable, 'published' | 'floating' | 'sleepers'> & {
+  /** The IPv4 networks that each port with `access` admits, by `rangeKey`. */
+  readonly admitted?: Readonly<Record<string, readonly string[]>>;
+};
 
 /**
  * Forwards only ports that the router has opened, and so never one of another program. The exception is an app's own
@@ -60,7 +65,11 @@ export function planForwards(routes: Routes, report: PublishedReport, host: Host
     const isDirect = !route.hasProxyProtocol && routes.sleepers?.includes(route.app) !== true;
     const dynos = isDirect ? route.up.filter(({ local }) => local) : [];
     for (const address of new Set([...served, ...route.addresses])) {
-      const direct = dynos.flatMap((dyno) => toDyno(route, address, dyno, host));
+      const direct = dynos
+        .flatMap((dyno) => toDyno(route, address, dyno, host))
+        .flatMap((each) =>
+          route.access === undefined ? each : onlyFrom(routes.admitted?.[key] ?? [], each),
+        );
       forwards.push(...direct);
       // A forward to a container leaves out its neighbours, and the helper may be unable to set it.
       if (host.sockets !== null && direct.some(({ from }) => from === undefined)) continue;
@@ -69,6 +78,20 @@ export function planForwards(routes: Routes, report: PublishedReport, host: Host
     }
   }
   return { forwards: forwards.slice(0, FORWARDS_MAX), openings: openings.slice(0, FORWARDS_MAX) };
+}
+
+/** The helper takes only IPv4 networks, so the router relays IPv6. */
+function onlyFrom(networks: readonly string[], forward: Forward): readonly Forward[] {
+  const { address, from: own = '0.0.0.0/0' } = forward;
+  if (address.includes(':')) return [];
+  return networks.flatMap((network) => {
+    const [wide, narrow] = bitsOf(network) < bitsOf(own) ? [network, own] : [own, network];
+    return isInNetwork(narrow.replace(/\/.*/, ''), wide) ? { ...forward, from: narrow } : [];
+  });
+}
+
+function bitsOf(network: string): number {
+  return Number(network.split('/')[1]);
 }
 
 function isOpenAt({ open }: RangeReport, address: string): boolean {

@@ -25,6 +25,8 @@ export type SharedTraffic = {
   count: number;
 };
 
+const NOT_ALLOWED = 'Client not allowed';
+
 /** Admits the clients of one published range within its limits, and sends them on to dynos. */
 export class RangeTraffic {
   route: PublishedRoute;
@@ -34,6 +36,8 @@ export class RangeTraffic {
   readonly #datagrams: RateLimit;
   readonly #ofClients = new Counter<string>();
   #count = 0;
+  /** The rules that last admitted each flow. A flow has no end of its own, so new rules apply to it too. */
+  readonly #admitted = new WeakMap<KnownFlow, PublishedRoute['access']>();
   readonly #udpPorts = new Map<number, UdpPort>();
 
   constructor(shared: SharedTraffic, route: PublishedRoute) {
@@ -60,7 +64,7 @@ export class RangeTraffic {
     if (remoteAddress === undefined || localAddress === undefined) return void socket.destroy();
     const from = { address: plainAddress(remoteAddress), port: remotePort };
     const client = clientOf(from.address);
-    const refusal = this.#refusalOf(client);
+    const refusal = this.#admits(from.address) ? this.#refusalOf(client) : NOT_ALLOWED;
     if (refusal !== null) {
       this.#complaints.add(refusal);
       return cut(socket);
@@ -104,18 +108,28 @@ export class RangeTraffic {
     socket.on('message', (data, from) => {
       const now = performance.now();
       const client = clientOf(from.address);
-      if (!this.#datagrams.admits(client, now)) return this.#complaints.add('Too many datagrams');
       const name = `${prefix}${from.address} ${from.port}`;
       const known = flows.use(name, now);
+      const { access } = this.route;
+      const isChecked = access === undefined || (known !== undefined && this.#admitted.get(known) === access);
+      // Refused clients must not use up the limits of the others.
+      if (!isChecked && !this.#admits(plainAddress(from.address))) return this.#complaints.add(NOT_ALLOWED);
+      if (!this.#datagrams.admits(client, now)) return this.#complaints.add('Too many datagrams');
       if (known === undefined && !this.#arrivals.admits(client, now))
         return this.#complaints.add('Too many new flows');
       const flow = known ?? open(name, client, from, now);
+      if (!isChecked) this.#admitted.set(flow, access);
       const sender = { address: plainAddress(from.address), port: from.port };
       const whole = this.route.hasProxyProtocol
         ? Buffer.concat([proxyHeader('udp', sender, { address, port: number }), data])
         : data;
       if (whole.length <= DATAGRAM_BYTES_MAX) flow.port.send(flow, whole, now);
     });
+  }
+
+  #admits(address: string): boolean {
+    const { access } = this.route;
+    return access === undefined || this.#shared.core.origins.admitsToPort(access, address);
   }
 
   #refusalOf(client: string): string | null {

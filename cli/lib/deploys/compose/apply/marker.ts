@@ -52,6 +52,8 @@ const marker = z.object({
   sources: z.record(z.string(), volumeRecord).default({}),
   images: names,
   published: z.array(z.string()).optional(),
+  /** Whom the file lets each of those admit, if it says so. */
+  portAllows: z.record(z.string(), z.string()).optional(),
   rules: z.record(z.string(), z.string()).optional(),
   /** Keys of `rules` that an unfinished run may have changed. */
   changingRules: z.array(z.string()).optional(),

@@ -1,11 +1,16 @@
 import type { PublishedPortResource } from '../../../../../src/api/routing/published-port.ts';
 import { overlaps, rangeKey, rangeText } from '../../../../../src/ledger/published-ports/port-range.ts';
-import type { PortRange } from '../../../../../src/ledger/published-ports/published-types.ts';
+import {
+  AS_APP,
+  EVERYONE,
+  type PortRange,
+} from '../../../../../src/ledger/published-ports/published-types.ts';
 import { IMAGE_TIMEOUTS } from '../../../../../src/ledger/traffic/image-timeouts.ts';
 import { CliError } from '../../../line/cli-error.ts';
 import type { PublishedPlan } from '../plan/plan-types.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 import type { Marker } from './marker.ts';
+import { warnIfUnlimited } from '../../../network/unlimited-port.ts';
 import { printWarnings } from '../../../print/print-warnings.ts';
 
 export type PortChanges = {
@@ -14,7 +19,7 @@ export type PortChanges = {
   readonly late: readonly Change[];
   /** The running dynos may serve a port that the new rules do not guard. */
   readonly mustStop: boolean;
-  readonly record: Pick<Marker, 'published' | 'rules'>;
+  readonly record: Pick<Marker, 'published' | 'portAllows' | 'rules'>;
 };
 
 /** A host reports a missing network helper for every port. Each run shows it once. */
@@ -33,12 +38,18 @@ export async function portChanges(comparison: Comparison): Promise<PortChanges> 
     printWarnings(screen, await api.patch(`/kith${comparison.path}/routing`, { rules }));
   const hasRules = !plan.isLegacy && (marker.rules !== undefined || Object.keys(service.rules).length > 0);
   const hasPorts = marker.published !== undefined || service.published.length > 0;
+  const allows = service.published.flatMap((port) =>
+    port.allow === undefined ? [] : [[rangeKey(port), port.allow] as const],
+  );
   return {
     early,
     late: [...changeIf(text.length > 0, `routing: ${text.join(' ')}`, setRules), ...late],
     mustStop: 'allow' in rules && marker.rules?.['allow'] !== undefined,
     record: {
       ...(hasPorts ? { published: service.published.map(rangeKey) } : {}),
+      ...(marker.portAllows !== undefined || allows.length > 0
+        ? { portAllows: Object.fromEntries(allows) }
+        : {}),
       ...(hasRules ? { rules: service.rules } : {}),
     },
   };
@@ -69,19 +80,32 @@ async function publishChanges(comparison: Comparison): Promise<Pick<PortChanges,
     (live) =>
       recorded.includes(rangeKey(rangeOf(live))) && !service.published.some((port) => isSame(live, port)),
   );
-  const missing = service.published.filter(
-    (port) =>
-      !own.some((live) => isSame(live, port) && live.inside === port.inside && live.type === service.type),
-  );
+  const missing = service.published.flatMap((port) => {
+    const live = own.find((each) => isSame(each, port));
+    const allow = live === undefined ? port.allow : changedAllow(live, port, marker);
+    const isDone = live?.inside === port.inside && live.type === service.type && allow === undefined;
+    return isDone ? [] : { port, allow };
+  });
   return {
     early: gone.map((live) => ({
       text: `unpublish port ${rangeText(rangeOf(live))}`,
       apply: () => context.api.delete(`/kith${path}/published-ports/${live.protocol}/${live.port}`),
     })),
     late: missing
-      .filter((port) => isFree(comparison, port, all))
-      .map((port) => ({ text: `publish port ${rangeText(port)}`, apply: () => publish(comparison, port) })),
+      .filter(({ port }) => isFree(comparison, port, all))
+      .map(({ port, allow }) => ({
+        text: `publish port ${rangeText(port)}${allow === undefined ? '' : ` with allow=${allow}`}`,
+        apply: () => publish(comparison, port, allow),
+      })),
   };
+}
+
+/** An admin's own choice for a port stays until the file changes. But a port that the file limits never follows the app. */
+function changedAllow(live: PublishedPortResource, port: PublishedPlan, marker: Marker): string | undefined {
+  const wanted = port.allow ?? AS_APP;
+  const isLimitLost = wanted !== AS_APP && wanted !== EVERYONE && (live.allow ?? AS_APP) === AS_APP;
+  const isDue = isLimitLost || port.allow !== marker.portAllows?.[rangeKey(port)];
+  return isDue && live.allow !== wanted ? wanted : undefined;
 }
 
 /** @throws CliError if another project has the port, and the service has no URL in its place */
@@ -107,12 +131,14 @@ function isFree(
 async function publish(
   { context: { api, screen }, path, service }: Comparison,
   { protocol, first, count, inside }: PublishedPlan,
+  allow: string | undefined,
 ): Promise<void> {
-  const body = { type: service.type, protocol, port: first, count, inside };
-  const { problems } = await api.post(`/kith${path}/published-ports`, body);
+  const body = { type: service.type, protocol, port: first, count, inside, allow, all_hosts: false };
+  const port = await api.post(`/kith${path}/published-ports`, body);
+  warnIfUnlimited(screen, port, allow);
   const shown = shownProblems.get(screen) ?? new Set<string>();
   shownProblems.set(screen, shown);
-  for (const { severity, message, hint } of problems) {
+  for (const { severity, message, hint } of port.problems) {
     if (shown.has(message)) continue;
     shown.add(message);
     if (severity === 'info') screen.note(`${message}. ${hint}`);

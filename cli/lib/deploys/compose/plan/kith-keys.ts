@@ -1,7 +1,18 @@
 import { nearest } from '../../../line/suggest.ts';
 import type { Field } from '../file/field.ts';
 
-const KITH_KEYS = ['app', 'boot_timeout', 'folders', 'http_port', 'once', 'peer', 'root', 'size', 'tunnel'];
+const KITH_KEYS = [
+  'allow',
+  'app',
+  'boot_timeout',
+  'folders',
+  'http_port',
+  'once',
+  'peer',
+  'root',
+  'size',
+  'tunnel',
+];
 
 /** Explains a key under `x-kith` that no planner has read. Null for a key elsewhere. */
 export function kithKeyReason({ at }: Field): string | null {

@@ -77,8 +77,12 @@ export type Store = Pick<VolumePlan, 'key' | 'name' | 'source' | 'seed'> & {
   readonly inner: readonly { readonly key: string; readonly at: string }[];
 };
 
-/** `hasUrl`: the router serves the port too. */
-export type PublishedPlan = PortRange & { readonly inside: number; readonly hasUrl: boolean };
+/** `hasUrl`: the router serves the port too. Without `allow`, the port follows the app's rules. */
+export type PublishedPlan = PortRange & {
+  readonly inside: number;
+  readonly hasUrl: boolean;
+  readonly allow?: string;
+};
 
 export type BuildSource = {
   readonly tag: 'build';

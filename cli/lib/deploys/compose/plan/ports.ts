@@ -26,7 +26,10 @@ export function planPorts(
   }
   const web = planWeb(service, mapped, about, planning);
   const type = web.http === null || about.runsOnce ? 'worker' : 'web';
-  const published = about.isOnHost === true ? [] : planPublished(mapped, web, { ...about, type }, planning);
+  const published =
+    about.isOnHost === true
+      ? []
+      : planPublished(mapped, web, { ...about, type, allows: service.get('x-kith').get('allow') }, planning);
   const ports = [
     ...new Set(
       [...mapped, ...exposed]

@@ -1,15 +1,22 @@
+import { networksText } from '../../../../../../src/api/routing/published-port-text.ts';
 import { PORT_NUMBER_MAX, PORT_NUMBER_MIN } from '../../../../../../src/ledger/internal-ports/port-types.ts';
 import { numbersText, rangeText } from '../../../../../../src/ledger/published-ports/port-range.ts';
 import {
+  EVERYONE,
   PORT_MAX,
   PUBLISHED_PORTS_MAX,
 } from '../../../../../../src/ledger/published-ports/published-types.ts';
+import type { Field } from '../../file/field.ts';
 import type { Planning, PublishedPlan, ServicePlan } from '../plan-types.ts';
 import { isDoubtful } from './guess-web.ts';
 import { closedText, isUnlisted, portsOf, type Mapping, type Port } from './mapping.ts';
 import type { Web } from './plan-web.ts';
+import { joinedAllow } from './reach.ts';
 
-type Service = Pick<ServicePlan, 'service' | 'app' | 'type' | 'runsOnce'>;
+type Service = Pick<ServicePlan, 'service' | 'app' | 'type' | 'runsOnce'> & {
+  /** `x-kith.allow`: whom ports admit, by their first number on the host. */
+  readonly allows: Field;
+};
 
 /** A URL is not enough: Jellyfin and Plex tell clients their port, and Home Assistant refuses unknown proxies. */
 const DIALLED_BY_NUMBER = new Set([8096, 8123, 32_400]);
@@ -25,13 +32,17 @@ export function planPublished(
   const seen = new Set<string>();
   const taken = { tcp: new Uint8Array(PORT_MAX + 1), udp: new Uint8Array(PORT_MAX + 1) };
   const left = mappings.flatMap((each) => withoutServed(each, web, planning));
+  const twins = Map.groupBy(left, keyOf);
   if (!planning.isLegacy && !service.runsOnce) noteReplaced(mappings, left, planning);
   for (const mapping of left) {
     const { field, first, count, outside, reach, transport } = mapping;
     const hasUrl = transport === 'tcp' && count === 1 && [web.http, ...web.others].includes(first);
     const range = { protocol: transport === 'udp' ? 'udp' : 'tcp', first: outside, count } as const;
     const spec = `${numbersText(outside, count)}:${numbersText(first, count)}`;
-    const command = `\`kith ports:publish ${service.type} ${spec}${transport === 'udp' ? '/udp' : ''} -a ${service.app}\``;
+    const allow =
+      service.allows.get(String(outside)).text()?.replaceAll(' ', '') ||
+      boundNetworks(twins.get(keyOf(mapping)) ?? []);
+    const command = `\`kith ports:publish ${service.type} ${spec}${transport === 'udp' ? '/udp' : ''}${allow === null ? '' : ` --allow ${allow}`} -a ${service.app}\``;
     const closed = hasUrl
       ? `Port ${first} has a URL, but the hosts do not open port ${outside}`
       : closedNote(mapping, planning);
@@ -43,11 +54,13 @@ export function planPublished(
       continue;
     }
     // Files list a port once for IPv4 and once for IPv6.
-    const key = `port ${spec}/${transport}`;
+    const key = keyOf(mapping);
     if (seen.has(key)) continue;
     seen.add(key);
-    const where = reach.tag === 'any' ? '' : `, not only at ${reach.address}`;
-    const text = `open port ${rangeText(range)} on every host${where}`;
+    const where = reach.tag === 'public' ? `, not only at ${reach.address}` : '';
+    const who =
+      allow === null ? '' : `, ${allow === EVERYONE ? 'to' : 'only to'} ${networksText(allow.split(','))}`;
+    const text = `open port ${rangeText(range)} on every host${where}${who}`;
     if (!planning.ask({ service: service.service, kind: 'ports', key, text, range }))
       planning.note(
         field,
@@ -57,11 +70,22 @@ export function planPublished(
       planning.note(field, `${closed}. The service already publishes ${rangeText(range)}`);
     else {
       taken[range.protocol].fill(1, outside, outside + count);
-      published.push({ ...range, inside: first, hasUrl });
-      if (where !== '') planning.note(field, `The port is open on every host${where}`, { tag: 'served' });
+      published.push({ ...range, inside: first, hasUrl, ...(allow !== null && { allow }) });
+      if (reach.tag !== 'any')
+        planning.note(field, `The port is open on every host${where}${who}`, { tag: 'served' });
     }
   }
   return published;
+}
+
+function keyOf({ outside, first, count, transport }: Mapping): string {
+  return `port ${numbersText(outside, count)}:${numbersText(first, count)}/${transport}`;
+}
+
+/** The networks of all addresses to which the file binds this port. Under Compose, containers can connect too. */
+function boundNetworks(same: readonly Mapping[]): string | null {
+  const networks = joinedAllow(same.map(({ reach }) => reach));
+  return networks === null ? null : `${networks},dynos`;
 }
 
 /** Splits a range that has web ports, and drops those that only the router should serve. */
@@ -115,6 +139,8 @@ function obstacleOf(
     return `A cluster can publish ${PUBLISHED_PORTS_MAX} ports, from 1 to ${PORT_MAX}`;
   if (transport === 'tcp' && outside <= PORT_NUMBER_MAX && last >= PORT_NUMBER_MIN)
     return `The hosts' TCP ports ${PORT_NUMBER_MIN} to ${PORT_NUMBER_MAX} are reserved, so choose another`;
-  if (reach.tag !== 'private') return null;
-  return `It is bound to ${reach.address}, which may belong to a VPN. To open it on all addresses, an admin runs ${command}`;
+  // An older agent would open the port to everyone.
+  return isLegacy && reach.tag === 'private' && !reach.address.startsWith('192.168.')
+    ? `It is bound to ${reach.address}, which may belong to a VPN. To open it, an admin runs ${command}`
+    : null;
 }

@@ -1,17 +1,15 @@
 import { isIP } from 'node:net';
+import { HOST_ITSELF as HOST } from '../../../../../../src/ledger/published-ports/published-types.ts';
 import { isInNetwork } from '../../../../../../src/lib/outside/ip-address.ts';
 
 /** Who can reach a port that Docker binds to `address`. */
 export type Reach = {
-  /** `private` may be a VPN. `lan` is 192.168.0.0/16, which home routers hand out. */
-  readonly tag: 'any' | 'public' | 'lan' | 'private' | 'loopback';
+  readonly tag: 'any' | 'public' | 'private' | 'loopback';
   readonly address: string;
   /** As a value of the routing rule `allow`. Null for everyone. */
   readonly allow: string | null;
 };
 
-/** Loopback is always allowed, because under Compose the host can connect to any bound port. */
-const HOST = '127.0.0.0/8,::1';
 const TAILSCALE = ['100.64.0.0/10', 'fd7a:115c:a1e0::/48'];
 const PRIVATE = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '169.254.0.0/16', 'fc00::/7', 'fe80::/10'];
 
@@ -25,7 +23,7 @@ export function reachOf(address: string): Reach {
   if (!PRIVATE.some(isIn)) return { tag: 'public', address, allow: null };
   // The file does not give the network's size, so this takes the usual one.
   const network = isIP(plain) === 4 ? plain.replace(/\d+$/, '0/24') : `${plain}/64`;
-  return { tag: plain.startsWith('192.168.') ? 'lan' : 'private', address, allow: `${network},${HOST}` };
+  return { tag: 'private', address, allow: `${network},${HOST}` };
 }
 
 /** Who may reach any of these. */
