@@ -17,7 +17,7 @@ import { now } from '../peer/clock.ts';
 import { registerMeshEffects } from '../peer/mesh-effects.ts';
 import { PeerLoop } from '../peer/peer-loop.ts';
 import { keepSeed, loadSeed, openDataDir, type DataDir } from './data-dir.ts';
-import { describePeer } from './identity.ts';
+import { hasStrangers, describePeer } from './identity.ts';
 import { eraseIfDecided } from './joining/fresh-start.ts';
 import { takeNewIdentity } from './joining/join.ts';
 import { mendLayout } from './mend-layout.ts';
@@ -97,7 +97,7 @@ export async function openContext(
   const { store, mesh, past, cluster, arrivals } = storeAndMesh;
 
   const identity = describePeer({
-    ...(config.home != null && { hasStrangers: true }),
+    ...(hasStrangers(config) && { hasStrangers: true }),
     signer: createSigner(seed),
     cluster,
     name: config.name,

@@ -3,6 +3,8 @@ import { cpus, totalmem } from 'node:os';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import type { PeerIdentity } from '../../src/peer/state.ts';
 import { isOwnStack, STACKS } from '../../src/stacks.ts';
+import { judgePlace, readPlaceFacts, readRoutes } from '../../outside/host-place.ts';
+import type { AgentConfig } from './config/config.ts';
 import { BUILD } from '../lib/own-build.ts';
 import { countGpus } from '../dynos/runtimes/docker/gpus.ts';
 import { findOldInstallation } from '../hosts/upgrades/old-installation.ts';
@@ -24,6 +26,11 @@ export function describePeer(
     isolation: '',
     addrs: { mesh: [], api: '', http: '', proxy: '' },
   };
+}
+
+/** Whether the host names its home, or is a rented server. */
+export function hasStrangers({ home, guessesHome }: AgentConfig): boolean {
+  return home != null || (guessesHome === true && judgePlace(readPlaceFacts(readRoutes())).tag !== 'home');
 }
 
 export function describeRuntime({

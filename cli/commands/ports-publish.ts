@@ -18,7 +18,6 @@ export default defineCommand({
   },
   flags: {
     allow: {
-      kind: 'string',
       value: 'WHO',
       summary:
         "everyone, networks such as home,10.8.0.0/24, or app for the app's rule allow (default for a new port)",

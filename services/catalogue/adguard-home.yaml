@@ -13,7 +13,7 @@ services:
     x-kith:
       app: ${COMPOSE_PROJECT_NAME}
       http_port: 80
-      # The cluster's hosts and containers may use it too.
+      # It must not become an open resolver if its pages become public.
       allow: { 53: 'home,dynos' }
     image: adguard/adguardhome:latest
     ports: [80, '53:53', '53:53/udp']

@@ -107,9 +107,19 @@ export class ForwardKeeper implements Disposable {
   }
 
   follow(table: RouteTable, wanted: readonly Shortcut[] = []): void {
-    const { published = {}, floating = [], sleepers = [], dynoNetworks = [], dynoHosts = [], home } = table;
+    const {
+      published = {},
+      floating = [],
+      sleepers = [],
+      dynoNetworks = [],
+      dynoHosts = [],
+      home,
+      guessesHome = false,
+    } = table;
     const isLimited = Object.values(published).some(({ access }) => access !== undefined);
-    const sources = isLimited ? { dynoNetworks, dynoHosts, ...(home !== undefined && { home }) } : {};
+    const sources = isLimited
+      ? { dynoNetworks, dynoHosts, guessesHome, ...(home !== undefined && { home }) }
+      : {};
     const routes = { published, floating, sleepers, sources };
     const shortcuts = this.#parts.wantsShortcuts ? wanted : [];
     if (JSON.stringify(routes) === JSON.stringify(this.#routes) && dequal(shortcuts, this.#shortcuts)) return;

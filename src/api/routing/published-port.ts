@@ -2,6 +2,7 @@ import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { FORMAT_WITH_WAYS_IN } from '../../ledger/format.ts';
 import { insideOf } from '../../ledger/published-ports/inside-port.ts';
 import { hasJoinedLater, portAccess } from '../../ledger/published-ports/port-access.ts';
+import { withInherited } from '../../ledger/pipelines/review-rules.ts';
 import type { View } from '../../ledger/view.ts';
 import { type PortClaim } from '../../ledger/published-ports/port-claims.ts';
 import type { Protocol } from '../../ledger/published-ports/published-types.ts';
@@ -53,7 +54,7 @@ export function publishedPortResource(
     .flatMap(({ facts }) => (facts && dynosByApp(facts).get(app.id)) ?? [])
     .filter((dyno) => dyno.type === type && dyno.phase === 'up')
     .filter((dyno) => inside !== null || dyno.port !== null);
-  const { allow, deny } = portAccess(app, port);
+  const { allow, deny } = portAccess(withInherited(view, app), port);
   const closed = peers.flatMap(({ verdict, facts }) =>
     verdict !== 'gone' && facts?.hasStrangers === true && hasJoinedLater(view, port, facts.peer)
       ? facts.name

@@ -11,7 +11,7 @@ export type NameOf = (app: App) => string;
 export function describeWay(app: App, way: Way, nameOf: NameOf): string {
   switch (way.tag) {
     case 'published_port':
-      return `Anyone can connect to the published port ${rangeText(way.port)}${way.publisher.id === app.id ? '' : ` of ${nameOf(way.publisher)}`}`;
+      return `${way.isLimited ? 'Allowed networks' : 'Anyone'} can connect to the published port ${rangeText(way.port)}${way.publisher.id === app.id ? '' : ` of ${nameOf(way.publisher)}`}`;
     case 'internal_port':
       return `Every dyno can connect to the internal port of ${way.type}`;
     case 'host_network':

@@ -3,6 +3,7 @@ import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { lenderOf, networkModeOf, sidecarTypes, type Lender } from '../../ledger/containers/network-mode.ts';
 import { insideOf } from '../../ledger/published-ports/inside-port.ts';
+import { portAccess } from '../../ledger/published-ports/port-access.ts';
 import { servedClaims } from '../../ledger/published-ports/port-claims.ts';
 import type { PublishedPort } from '../../ledger/published-ports/published-types.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
@@ -32,6 +33,8 @@ type PublishedWay = {
   readonly isWebPort: boolean;
   /** It counts as a web port only because the image's main port is unknown. */
   readonly isGuessed: boolean;
+  /** It admits only certain networks. */
+  readonly isLimited: boolean;
 };
 
 const WEB = 'web' as ProcessType;
@@ -102,7 +105,11 @@ function publishedWays(view: View, app: App, neighbours: readonly Lender[]): rea
     const isGuessed =
       isMain && !isInRules && first !== null && app.containers.get(WEB)?.settings.port === undefined;
     if (!isWebPort && publisher.id !== app.id) return [];
-    return [{ tag: 'published_port', port, publisher, isWebPort, isGuessed, skips: guardOf(app, others) }];
+    const isLimited = portAccess(withInherited(view, publisher), port).allow.length > 0;
+    const guard = guardOf(app, others);
+    // A port's own networks are an admin's choice for it. Another app's `allow` says nothing about this one.
+    const skips = guard === 'allow' && isLimited && publisher.id === app.id ? null : guard;
+    return [{ tag: 'published_port', port, publisher, isWebPort, isGuessed, isLimited, skips }];
   });
 }
 

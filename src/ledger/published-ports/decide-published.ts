@@ -9,6 +9,7 @@ import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { RELEASE_TYPE } from '../releases/release-status.ts';
 import { listPorts } from '../web-ports/web-port-types.ts';
+import { earlierPorts } from './earlier-ports.ts';
 import { portClaims } from './port-claims.ts';
 import { overlaps, rangeKey, rangeText } from './port-range.ts';
 import { PORT_MAX, PUBLISHED_PORTS_MAX, type PortRange } from './published-types.ts';
@@ -82,6 +83,13 @@ export function publishPort(fold: Fold, command: CommandOf<'port.publish'>): rea
   if (dequal(before, next)) return [];
   const body = { kind: 'port.publish', app: app.id, ...next } as const;
   return [{ parents: headsOf(state.published.get(rangeKey(port))), body }];
+}
+
+export function limitEarlierPorts(fold: Fold): readonly OpDraft[] {
+  return earlierPorts(fold.view).map(({ app, port, allow }): OpDraft => ({
+    parents: headsOf(mustApp(fold, app.id).state.published.get(rangeKey(port))),
+    body: { kind: 'port.publish', app: app.id, ...port, allow },
+  }));
 }
 
 export function unpublishPort(fold: Fold, command: CommandOf<'port.unpublish'>): readonly OpDraft[] {

@@ -1,6 +1,7 @@
 /* The one rule for whom a published port admits. The router, the kernel's forwards and the API all start from it. */
 import type { PeerId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
+import { withInherited } from '../pipelines/review-rules.ts';
 import type { View } from '../view.ts';
 import { insideOf } from './inside-port.ts';
 import { AS_APP, EVERYONE, HOST_ITSELF, type PublishedPort } from './published-types.ts';
@@ -13,7 +14,10 @@ export type PortAccess = {
   readonly isHomeOnly?: true;
 };
 
-/** Whom the port admits on the hosts for which it was published. */
+/**
+ * Whom the port admits on the hosts for which it was published.
+ * @param app with its inherited rules
+ */
 export function portAccess(app: App, port: PublishedPort): PortAccess {
   const allow = port.allow ?? knownBinding(app, port);
   if (allow === null) return { allow: [], deny: [] };
@@ -26,11 +30,12 @@ export function portAccess(app: App, port: PublishedPort): PortAccess {
  * @param host `hasStrangers` is true for a rented server
  */
 export function portAccessAt(
-  view: Pick<View, 'members'>,
-  app: App,
+  view: View,
+  stored: App,
   port: PublishedPort,
   host: { readonly peer: PeerId; readonly hasStrangers: boolean },
 ): PortAccess | null {
+  const app = withInherited(view, stored);
   const isLate = hasJoinedLater(view, port, host.peer);
   const access = portAccess(app, isLate ? withRules(app, port) : port);
   if (isLate && host.hasStrangers) return { ...access, isHomeOnly: true };

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { atApp, type Area } from '../area.ts';
 import { app, count, peer, processType, text } from '../body-fields.ts';
 import { writtenBy } from '../register.ts';
-import { publishPort, unpublishPort } from './decide-published.ts';
+import { limitEarlierPorts, publishPort, unpublishPort } from './decide-published.ts';
 import { rangeKey } from './port-range.ts';
 import {
   PORT_MAX,
@@ -41,6 +41,7 @@ export const publishedPortArea: Area<PublishedPortBody, PublishedPortCommand> = 
   commands: {
     // Outside ports are unique across all apps, so these commands share one home peer.
     'port.publish': { home: () => 'the ports', decide: publishPort },
+    'port.limit': { home: () => 'the ports', decide: limitEarlierPorts },
     'port.unpublish': { home: atApp, decide: unpublishPort },
   },
 };

@@ -32,6 +32,8 @@ export type PublishedPortBody =
     };
 
 export type PublishedPortCommand =
+  /** Makes the ports from before format 24 follow their app's rules. */
+  | { readonly type: 'port.limit' }
   | ({
       readonly type: 'port.publish';
       readonly app: AppId;

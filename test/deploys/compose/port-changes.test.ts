@@ -90,3 +90,23 @@ test('limits the time to open the port only while the file asks for that', async
     expect((await up('80:80', '-p shop --dry-run --json', limit)).stdout).not.toContain('boot_timeout');
   }
 });
+
+test("a port admits its bound networks, and keeps an admin's choice until the file changes", async () => {
+  const bound = '192.168.1.7:222:22, 10.8.0.1:222:22';
+  await up('222:22');
+  expect(await read('published-ports')).toMatchObject([{ allow: 'app' }]);
+  await up(bound);
+  const allow = '192.168.1.0/24,127.0.0.0/8,::1,10.8.0.0/24,dynos';
+  expect(await read('published-ports')).toMatchObject([{ allow }]);
+  const again = { type: 'worker', port: 222, inside: 22 };
+  const post = (more: object) =>
+    api.call('POST', '/kith/apps/shop-git/published-ports', { ...again, ...more });
+  expect(await post({})).toMatchObject({ body: { allow } });
+  expect(await post({ allow: 'everyone,home' })).toMatchObject({ status: 422 });
+  await post({ allow: 'home' });
+  expect(await stepsFor(bound)).toEqual([]);
+  await up('222:22', '-p shop', 'x-kith: { allow: { 222: everyone } }');
+  expect(await read('published-ports')).toMatchObject([{ admits: { allow: [] }, allow: 'everyone' }]);
+  await up('222:22');
+  expect(await read('published-ports')).toMatchObject([{ allow: 'app' }]);
+});

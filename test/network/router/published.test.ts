@@ -162,3 +162,27 @@ test('a new router takes over TCP and UDP ports, and open connections continue',
   expect(await ask(NEAR, 'new', range.first)).toBe('new');
   expect(String(await buffer(open.end('old')))).toBe('old');
 });
+
+test('refuses clients that the port does not admit, also in a UDP flow that has begun', async () => {
+  await using dyno = await rawDyno((socket) => void socket.pipe(socket));
+  const [open, closed] = [
+    { allow: [['127.0.0.0/8']], deny: [] },
+    { allow: [['192.0.2.0/24']], deny: [] },
+  ];
+  await publishFar(dyno.port, { first: PORT + 60, access: open });
+  expect(await ask(NEAR, 'a', PORT + 60)).toBe('a');
+  await publishFar(dyno.port, { first: PORT + 60, access: closed });
+  expect(await dial(NEAR, PORT + 60).then(endOf, () => 'broken')).toBe('broken');
+
+  await using server = await udpDyno('dyno ');
+  await using client = await udpClient(NEAR, PORT + 60);
+  const route = { protocol: 'udp', first: PORT + 60 } as const;
+  const up = [target({ port: server.address().port })];
+  await publish(near, up, { ...route, access: open });
+  expect(await exchange(client, 'one')).toBe('dyno one');
+  await publish(near, up, { ...route, access: closed });
+  await new Promise((resolve) => client.send('refused', resolve));
+  await publish(near, up, { ...route, access: closed });
+  await publish(near, up, { ...route, access: open });
+  expect(await exchange(client, 'two')).toBe('dyno two');
+});

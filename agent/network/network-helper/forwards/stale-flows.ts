@@ -1,8 +1,9 @@
 import { isIPv6 } from 'node:net';
 import type { Forward, Opening } from '../../../../src/network/routing/published/forwards.ts';
+import { isInNetwork } from '../../../../src/lib/outside/ip-address.ts';
 import { run } from '../run.ts';
 
-const ENTRY = /dst=(\S+) sport=\d+ dport=(\d+) .*?src=(\S+) dst=\S+ sport=(\d+)/;
+const ENTRY = /src=(\S+) dst=(\S+) sport=\d+ dport=(\d+) .*?src=(\S+) dst=\S+ sport=(\d+)/;
 
 /** The flows that clients sent to `address` and `port`, and that lead to `to` and `toPort`. */
 type Flows = {
@@ -41,7 +42,7 @@ export function staleFlows(
 ): readonly Flows[] {
   const stale = new Map<string, Flows>();
   for (const line of listing.split('\n')) {
-    const [, address = '', asked, reached = '', reachedPort] = ENTRY.exec(line) ?? [];
+    const [, client = '', address = '', asked, reached = '', reachedPort] = ENTRY.exec(line) ?? [];
     const port = Number(asked);
     const covers = (each: Opening): boolean =>
       each.protocol === 'udp' &&
@@ -49,9 +50,11 @@ export function staleFlows(
       port >= each.first &&
       port < each.first + each.count;
     if (!watched.some(covers)) continue;
-    const covering = forwards.filter(covers);
+    const covering = forwards.filter(
+      (each) => covers(each) && (each.from === undefined || isInNetwork(client, each.from)),
+    );
     // A flow must leave the router's detour once the kernel can take it to a container.
-    const direct = covering.filter(({ to, from }) => to !== address && from === undefined);
+    const direct = covering.filter(({ to }) => to !== address);
     const ends = (direct.length > 0 ? direct : covering).map(
       ({ to, toFirst, first }) => `${to} ${port - first + toFirst}`,
     );

@@ -123,7 +123,8 @@ export class Origins {
   /** All networks on which `admitsToPort` depends, besides those of its rules. The kernel's forwards rely on this. */
   ranges(): readonly string[] {
     const own = (this.#own ??= ownNetworks(this.#home === null));
-    return [...(this.#home ?? PRIVATE).given, ...own.given, ...this.#dynoRanges];
+    const provider = this.#guessesHome ? (this.#provider ??= readProviderNetwork(localAddresses)).ranges : [];
+    return [...(this.#home ?? PRIVATE).given, ...own.given, ...provider, ...this.#dynoRanges];
   }
 
   /** @param allow an app's rule `allow` */

@@ -14,7 +14,11 @@ import {
 } from '../../../../outside/host-place.ts';
 import { isInNetwork } from '../../../../src/lib/outside/ip-address.ts';
 
-export type ProviderNetwork = { readonly includes: (address: string) => boolean };
+export type ProviderNetwork = {
+  readonly includes: (address: string) => boolean;
+  /** The networks on which `includes` depends. */
+  readonly ranges: readonly string[];
+};
 
 type OwnAddress = { readonly link: string; readonly address: string; readonly cidr: string | null };
 
@@ -28,7 +32,7 @@ const LINK_LOCAL = ['169.254.0.0/16', 'fe80::/10'];
  */
 export function readProviderNetwork(readLocal: () => readonly string[]): ProviderNetwork {
   const routes = readRoutes();
-  if (judgePlace(readPlaceFacts(routes)).tag === 'home') return { includes: () => false };
+  if (judgePlace(readPlaceFacts(routes)).tag === 'home') return { includes: () => false, ranges: [] };
   const own = Object.entries(networkInterfaces()).flatMap(([label, all = []]) =>
     all.map(({ address, cidr }) => ({ link: label.replace(/:.*/, ''), address, cidr })),
   );
@@ -54,6 +58,7 @@ export function providerNetwork(routes: readonly Route[], own: readonly OwnAddre
     ...(hasPartIn(CARRIER_NAT, false) ? [] : [CARRIER_NAT]),
   ];
   return {
+    ranges: [...own.map(({ address }) => address), ...LINK_LOCAL, ...known.map(({ to }) => to), ...wide],
     includes: (address) => {
       const isIn = (range: string): boolean => isInNetwork(address, range);
       if (own.some((each) => isIn(each.address))) return false;

@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
 import { REQUESTS } from '../../../../agent/network/lib/network-helper/requests.ts';
 import { staleFlows } from '../../../../agent/network/network-helper/forwards/stale-flows.ts';
+import { blocksByPort } from '../../../../agent/network/published-ports/admitted-blocks.ts';
+import { Origins } from '../../../../agent/network/router/gate/origins.ts';
+import { isInNetwork } from '../../../../src/lib/outside/ip-address.ts';
 import type { AppId, DynoId, PeerId } from '../../../../src/ids.ts';
 import {
   planForwards,
@@ -29,14 +32,19 @@ type Scene = {
   readonly report?: Partial<RangeReport>;
   readonly sockets?: HostNetwork['sockets'];
   readonly sleepers?: readonly AppId[];
+  readonly admitted?: readonly string[];
 };
 
-function plan({ route, report, sockets = null, sleepers = [] }: Scene) {
+function plan({ route, report, sockets = null, sleepers = [], admitted = [] }: Scene) {
   const served = { app: APP, type: 'dns', wanted: 1, starting: false, up: [DYNO] };
   const published = { key: { ...served, ...RANGE, hasProxyProtocol: false, addresses: [], ...route } };
   const ranges = { key: { ...RANGE, open: ['127.0.0.1', HOST], failures: [], detours: [], ...report } };
   const addresses = [{ address: HOST, cidr: `${HOST}/24`, contains: () => true }];
-  return planForwards({ published, floating: [FLOATING, OWN], sleepers }, { ranges }, { addresses, sockets });
+  return planForwards(
+    { published, floating: [FLOATING, OWN], sleepers, admitted: { key: admitted } },
+    { ranges },
+    { addresses, sockets },
+  );
 }
 
 /** A process on port 5353. */
@@ -92,6 +100,8 @@ test('a flow is stale if it leads anywhere but to the current dyno, or to the ro
   expect(isStale(HOST, HOST, 53, [FORWARD])).toBe(true);
   expect(isStale(HOST, CONTAINER, 5353, [])).toBe(true);
   expect(isStale(HOST, HOST, 53, [])).toBe(false);
+  expect(isStale(HOST, CONTAINER, 5353, [{ ...FORWARD, from: '192.168.1.0/24' }])).toBe(false);
+  expect(isStale(HOST, CONTAINER, 5353, [{ ...FORWARD, from: '10.0.0.0/8' }])).toBe(true);
   const detour = { ...FORWARD, to: HOST, toFirst: 40_000 };
   expect(isStale(HOST, HOST, 40_000, [detour])).toBe(false);
   expect(isStale(HOST, HOST, 40_000, [FORWARD, detour])).toBe(true);
@@ -110,4 +120,48 @@ test('the helper accepts only addresses and ports in a forward', () => {
     { rule: '' },
   ];
   expect(wrong.filter(accepts)).toEqual([]);
+});
+
+test('forwards a limited port only for the admitted IPv4 networks', () => {
+  const route = { access: { allow: [['home']], deny: [] } };
+  const admitted = ['10.0.0.0/8', '192.168.1.128/25'];
+  expect(plan({ route }).forwards).toEqual([]);
+  expect(plan({ route, admitted }).forwards).toEqual(admitted.map((from) => ({ ...FORWARD, from })));
+  expect(plan({ route, admitted, sockets: boundTo('00000000') }).forwards).toEqual([
+    { ...FORWARD, to: HOST, from: '192.168.1.128/25' },
+  ]);
+});
+
+test.each([
+  { allow: [['home']], deny: ['192.168.1.9'] },
+  { allow: [], deny: ['203.0.113.0/25', '::/0'] },
+  {
+    allow: [
+      ['home', 'dynos', '203.0.113.9'],
+      ['0.0.0.0/1', '203.0.113.0/24'],
+    ],
+    deny: [],
+  },
+  { allow: [['::ffff:10.0.0.0/120']], deny: [] },
+  { allow: [], deny: [], isHomeOnly: true as const },
+])('the kernel forwards the clients that the router admits with %j', (access) => {
+  const clients = [
+    '10.0.0.1',
+    '10.0.1.0',
+    '11.0.0.0',
+    '172.18.0.5',
+    '172.19.0.5',
+    '192.168.1.3',
+    '192.168.1.8',
+    '192.168.1.9',
+    '203.0.113.9',
+    '203.0.113.200',
+  ];
+  for (const home of [{}, { home: ['10.0.0.0/24'] }]) {
+    const sources = { dynoNetworks: ['172.18.0.0/16'], dynoHosts: ['192.168.1.3'], ...home };
+    const { key: blocks = [] } = blocksByPort(sources, [{ key: 'key', access }]);
+    const admitted = clients.filter((client) => new Origins(sources, []).admitsToPort(access, client));
+    expect(admitted).not.toEqual([]);
+    expect(clients.filter((client) => blocks.some((block) => isInNetwork(client, block)))).toEqual(admitted);
+  }
 });

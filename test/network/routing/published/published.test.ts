@@ -3,11 +3,13 @@ import type { ProcessType } from '../../../../src/ids.ts';
 import { generationOf, listens } from '../../../../src/ledger/apps/generation.ts';
 import type { CommandOf } from '../../../../src/ledger/command.ts';
 import { servedClaims } from '../../../../src/ledger/published-ports/port-claims.ts';
+import { portAccessAt } from '../../../../src/ledger/published-ports/port-access.ts';
+import { PORT_STEPS } from '../../../../src/hosts/upgrades/port-steps.ts';
 import { rangeText } from '../../../../src/ledger/published-ports/port-range.ts';
 import { parsePortSpec } from '../../../../src/network/routing/published/port-spec.ts';
 import { isLoop } from '../../../../src/peer/routes/published-routes.ts';
 import { parsePortKey, writePortKey } from '../../../../src/network/routing/ports/port-key.ts';
-import { appId, clusterWithApp, createApp, deploy, sync, type TestPeer } from '../../../ledger/builders.ts';
+import { appId, clusterWithApp, createApp, deploy, sync, TestPeer } from '../../../ledger/builders.ts';
 import { publishedPortProblems } from '../../../../src/monitoring/problems/checks/network.ts';
 
 const DNS = 'dns' as ProcessType;
@@ -90,4 +92,77 @@ test('keys of internal ports and services keep the text that older routers send'
   const texts = ['61234', 'app-id/db/5432', '53/udp'];
   expect(texts.map((text) => parsePortKey(text).tag)).toEqual(['internal', 'service', 'published']);
   expect(texts.map((text) => writePortKey(parsePortKey(text)))).toEqual(texts);
+});
+
+function accessAt(peer: TestPeer, host: TestPeer, hasStrangers = false) {
+  const ports = [...peer.app().published.values()];
+  return ports.map((port) => portAccessAt(peer.view, peer.app(), port, { peer: host.id, hasStrangers }));
+}
+
+function setRules(peer: TestPeer, changes: Record<string, string>): void {
+  peer.run({ type: 'routing.set', app: appId(1), changes });
+}
+
+/** As Kith 0.24.0 wrote it. */
+function publishEarlier(peer: TestPeer, spec: string, type = DNS): void {
+  peer.write({
+    kind: 'port.publish',
+    app: appId(1),
+    type,
+    since: null,
+    hasProxyProtocol: false,
+    ...parsePortSpec(spec),
+  });
+}
+
+function join(peer: TestPeer): TestPeer {
+  const guest = new TestPeer(9);
+  peer.run({ type: 'member.admit', peer: guest.id, invite: null, name: 'cloud' });
+  return guest;
+}
+
+test("a port admits its own networks or else the app's, and never a denied client", () => {
+  const [peer] = twoPeers();
+  for (const [at, allow] of ['app', 'everyone', '10.8.0.0/24'].entries())
+    peer.run({ ...publish(`5${at}`), allow });
+  expect(accessAt(peer, peer)).toEqual([null, null, { allow: [['10.8.0.0/24']], deny: [] }]);
+  setRules(peer, { allow: 'home', deny: '10.8.0.9' });
+  expect(accessAt(peer, peer)).toEqual(
+    [[['home']], [], [['10.8.0.0/24']]].map((allow) => ({ allow, deny: ['10.8.0.9'] })),
+  );
+});
+
+test('a rented server that joins opens no existing port until it is published for all hosts', () => {
+  const [peer] = twoPeers();
+  peer.run({ ...publish('53'), allow: 'everyone' });
+  const guest = join(peer);
+  expect([accessAt(peer, guest), accessAt(peer, peer, true)]).toEqual([[null], [null]]);
+  peer.run({ ...publish('53:54'), allow: 'app' });
+  expect(accessAt(peer, guest, true)).toMatchObject([{ isHomeOnly: true }]);
+  peer.run({ ...publish('53:54'), allow: 'app', isForAllHosts: true });
+  expect(accessAt(peer, guest, true)).toEqual([null]);
+});
+
+test('an earlier port stays open on its present hosts until the step close-ports', () => {
+  const [peer, other] = twoPeers();
+  setRules(peer, { allow: 'home' });
+  publishEarlier(peer, '53/udp');
+  const guest = join(peer);
+  const atHome = { allow: [['home']], deny: [] };
+  expect([accessAt(peer, other, true), accessAt(peer, guest)]).toEqual([[null], [atHome]]);
+  const { find, write } = PORT_STEPS['close-ports'];
+  const steps = () => find({ view: peer.view, peers: [], servers: [], now: 0 });
+  expect(steps()).toEqual([{ state: 'pending', note: 'Closes to others: 53/udp of blog' }]);
+  peer.run(write());
+  expect([steps(), accessAt(peer, other, true)]).toEqual([[], [atHome]]);
+  expect(accessAt(peer, guest, true)).toEqual([{ ...atHome, isHomeOnly: true }]);
+});
+
+test("an earlier port closes at once if its URL's rule shows the binding", () => {
+  const [peer] = twoPeers();
+  setRules(peer, { 'port:9000': 'auto', 'allow:9000': '192.168.1.0/24,127.0.0.0/8,::1' });
+  publishEarlier(peer, '9001:9000', 'web' as ProcessType);
+  expect(accessAt(peer, peer)).toEqual([
+    { allow: [['192.168.1.0/24', '127.0.0.0/8', '::1', 'dynos']], deny: [] },
+  ]);
 });
