@@ -76,6 +76,15 @@ test('rejects a malformed port', async () => {
   await ui.button('Cancel').click();
 });
 
+test('shows and changes whom a port admits', async () => {
+  const at = '/kith/apps/shop/published-ports';
+  await ui.send('POST', at, { type: 'web', port: 18_222, inside: 22, allow: '10.8.0.0/24' });
+  await ui.sees(/18222\/tcp.*10\.8\.0\.0\/24/s);
+  await ui.act('Who may connect to 18222/tcp', { Admits: 'everyone' }, 'Save');
+  expect(await ui.send('GET', at)).toMatchObject([{ inside: 22, allow: 'everyone' }]);
+  await ui.act('Remove 18222/tcp', {}, 'Remove');
+});
+
 test('asks for the authority when the first app automates its certificates', async () => {
   // Without a custom domain, nothing is ordered.
   await ui.act('Remove shop.example.com', {}, 'Remove');

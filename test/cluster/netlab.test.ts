@@ -1,5 +1,6 @@
 // @module-tag netlab
 // @module-tag disks
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { must, run } from '../../scripts/lib/kith.ts';
 import { Lab } from '../../scripts/netlab/lab.ts';
@@ -80,3 +81,50 @@ test("private names refuse a provider's network, but not a VPN, until the owner 
   await host.start(['--home', 'auto']);
   await expect.poll(() => status(LAPTOP.ipv4, apps)).toBe('200');
 });
+
+test('a published port admits what its app admits, and stays closed on a rented server that joins', async () => {
+  await using lab = await Lab.open({ hosts: 2, seed: 1, startsAlone: true, usesRealDisk: true });
+  const { first: host, network } = lab;
+  const source = join(import.meta.dirname, '../fixtures/client-address');
+  const ip = async (where: string, line: string) => must(await run('ip', ['-n', where, ...line.split(' ')]));
+  const kith = (line: string) => host.kith(...line.split(' '), '-a', 'shop');
+  const ask = async (from: string, to: string) => {
+    const words = [process.execPath, join(source, 'ask.mjs'), from, to, '4080'];
+    return must(await run('ip', ['netns', 'exec', network.laptop, ...words])).stdout.trim();
+  };
+  const answers = (from: string, to: string) => expect.poll(() => ask(from, to));
+  const [atHome, outside, outside6, rented] = [
+    network.address(0),
+    '203.0.113.9',
+    '2001:db8::9',
+    network.address(1),
+  ];
+  const [refused, relayed] = ['- -', '127.0.0.1 127.0.0.1'];
+  await ip(network.laptop, `address add ${outside}/32 dev eth0`);
+  await ip(network.laptop, `address add ${outside6}/128 dev eth0 nodad`);
+  await ip(host.network, 'address add fd99::1/64 dev eth0 nodad');
+  await ip(network.laptop, 'address add fd99::2/64 dev eth0 nodad');
+  await ip(host.network, `route add ${outside6} dev eth0`);
+  for (const each of lab.hosts) await ip(each.network, `route add ${outside} dev eth0`);
+  await lab.createApp('shop', source);
+  for (const port of ['4080', '4080/udp']) await kith(`ports:publish web ${port}`);
+  await answers(outside, atHome).toBe(`${outside} 127.0.0.1`);
+
+  await lab.joinOthers({ KITH_HOME_NETWORKS: LAPTOP.ipv4 });
+  await answers(LAPTOP.ipv4, rented).toBe(relayed);
+  expect(await ask(outside, rented)).toBe(refused);
+  await expect.poll(() => kith('ports')).toContain('everyone; closed on host2');
+
+  await kith('routing:set allow=home');
+  await answers(outside, atHome).toBe(refused);
+  // The kernel still forwards the admitted clients, so the dyno sees their address.
+  await answers(LAPTOP.ipv4, atHome).toBe(`${LAPTOP.ipv4} ${LAPTOP.ipv4}`);
+  await answers('fd99::2', 'fd99::1').toBe(relayed);
+  expect(await ask(outside6, 'fd99::1')).toBe(refused);
+
+  for (const port of ['4080', '4080/udp']) await kith(`ports:publish web ${port} --allow everyone`);
+  await answers(outside, rented).toBe(relayed);
+  await answers(outside6, 'fd99::1').toBe(`${outside6} 127.0.0.1`);
+  await kith(`routing:set deny=${outside}`);
+  for (const address of [atHome, rented]) await answers(outside, address).toBe(refused);
+}, 400_000);

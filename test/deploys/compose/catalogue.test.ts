@@ -46,6 +46,18 @@ test('keeps a private entry at home, and mounts the folder of the answer', () =>
 });
 
 test.each([
+  ['wg-easy', 'everyone'],
+  ['qbittorrent', 'everyone'],
+  ['syncthing', 'everyone'],
+  ['pi-hole', 'home,dynos'],
+  ['unifi', undefined],
+])('the pages of %s are private, and its ports have allow=%s', (name, allow) => {
+  const main = planEntry(readEntry(name), AS_INSTALLED).services.find(({ type }) => type === 'web');
+  expect(main?.rules['allow']).toBe('home,dynos');
+  expect(new Set(main?.published.map((port) => port.allow))).toEqual(new Set([allow]));
+});
+
+test.each([
   ['immich', { photos: '/mnt/old' }, ['/photos'], ['library', 'database']],
   ['immich', { library: '/mnt/new' }, ['/data'], ['database']],
   ['immich', {}, [], ['library', 'database']],

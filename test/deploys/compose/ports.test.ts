@@ -13,7 +13,8 @@ async function summary(ports: string, options: PlanOptions = {}, rest = 'image: 
     settings.port ?? 'none',
     ...Object.entries(rules).flatMap((rule) => (/timeout|idle/.test(rule[0]) ? [] : rule.join('='))),
     ...published.map(
-      ({ first, inside, count, protocol }) => `${first}:${inside}${count > 1 ? `*${count}` : ''}/${protocol}`,
+      ({ first, inside, count, protocol, allow }) =>
+        `${first}:${inside}${count > 1 ? `*${count}` : ''}/${protocol}${allow ? `@${allow}` : ''}`,
     ),
   ].join(' ');
 }
@@ -39,9 +40,10 @@ test.each([
   ['127.0.0.1:8000:80, 127.0.0.1:5432:5432', `80 allow=${HOST}`],
   ['127.0.0.1:8080:8080, 3000:3000', `3000 port:8080=auto allow:8080=${HOST}`],
   ['80:80, 127.0.0.1:443:443', `80 port:443=auto allow:443=${HOST}`],
-  ['10.8.0.1:80:80, 10.8.0.1:22:22', `80 allow=10.8.0.0/24,${HOST}`],
+  ['10.8.0.1:80:80, 10.8.0.1:22:22', `80 allow=10.8.0.0/24,${HOST} 22:22/tcp@10.8.0.0/24,${HOST},dynos`],
   ['100.101.1.2:80:80', `80 allow=100.64.0.0/10,fd7a:115c:a1e0::/48,${HOST}`],
-  ['192.168.1.5:53:53/udp', 'none 53:53/udp'],
+  ['192.168.1.5:53:53/udp', `none 53:53/udp@192.168.1.0/24,${HOST},dynos`],
+  ['192.168.1.5:53:53/udp, 53:53/udp', 'none 53:53/udp'],
   ['62000:22, 10000-20000:10000-20000/udp, 99:99/sctp', 'none'],
 ])('plans the ports %s as %s', async (ports, expected) => {
   expect(await summary(ports)).toBe(expected);

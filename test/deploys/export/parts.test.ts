@@ -74,6 +74,7 @@ test('lists published ports as Compose writes them, and gives their process its 
 test("opens an image's published ports, and moves its web ports out of their way", () => {
   const published = [
     { type: 'web', protocol: 'tcp', port: 8081, count: 1, inside: 22, proxy_protocol: false },
+    { type: 'web', protocol: 'udp', port: 53, count: 1, inside: 53, admits: { allow: [['home']] } },
   ];
   const rules = { 'https-port': '443', 'port:81': 'auto' };
   const app = { published, rules, formation: [] } as unknown as Project['app'];
@@ -82,6 +83,7 @@ test("opens an image's published ports, and moves its web ports out of their way
     '127.0.0.1:8083:443',
     '127.0.0.1:8084:81',
     '8081:22/tcp',
+    '${PORTS_ADDRESS:-127.0.0.1}:53:53/udp',
   ]);
 });
 

@@ -8,7 +8,7 @@ type Process = Pick<TypeImage, 'defaults'> & { readonly type: string };
 
 const WEB_PORT = 8080;
 
-/** The entries of a service's `ports`. Those that the router served are on loopback, because its rules are gone. */
+/** The entries of a service's `ports`. Web ports and limited ports are on loopback, because the rules are gone. */
 export function servicePorts(
   app: ExportedApp,
   process: Process,
@@ -16,7 +16,10 @@ export function servicePorts(
 ): readonly string[] | undefined {
   const published = app.published
     .filter((each) => isOpened(app, process, each))
-    .map((each) => publishedEntry(each, port));
+    .map(
+      (each) =>
+        `${each.admits?.allow.length ? '${PORTS_ADDRESS:-127.0.0.1}:' : ''}${publishedEntry(each, port)}`,
+    );
   if (process.type !== 'web') return published.length === 0 ? undefined : published;
   const count = Math.max(1, quantityOf(app, 'web'));
   const at = (index: number): string => `127.0.0.1:${numbersText(firstWebPort(app) + index * count, count)}`;
