@@ -113,7 +113,15 @@ export async function openHostServices(
   const sharesNetwork = runtime.groups === undefined;
   const wantsShortcuts = !isLoopback(routerHost);
   const forwards = parts.use(
-    new ForwardKeeper({ ...context, helper: networkHelper, router, sharesNetwork, wantsShortcuts }),
+    new ForwardKeeper({
+      ...context,
+      helper: networkHelper,
+      router,
+      sharesNetwork,
+      wantsShortcuts,
+      admitted: async (sources, ports) =>
+        (await import('../network/router/gate/admitted-blocks.ts')).blocksByPort(sources, ports),
+    }),
   );
   const routeFeed = feedRoutes(context, router, runtime, routerHost, forwards);
   const logs = parts.use(await openHostLogs(context));

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { dequal } from 'dequal';
 import type { Logger } from 'pino';
 import type { PortReport, RouterHandle } from '../../../src/interfaces/router.ts';
+import type { PortAccess } from '../../../src/ledger/published-ports/port-access.ts';
 import type { Shortcut } from '../../../src/network/routing/ports/shortcuts.ts';
 import { planForwards, type ForwardWish } from '../../../src/network/routing/published/forwards.ts';
 import type { RouteTable } from '../../../src/network/routing/table.ts';
@@ -9,7 +10,6 @@ import { HelperError, type NetworkHelper } from '../lib/network-helper/client.ts
 import { hostNetworks } from '../lib/network-helper/host-networks.ts';
 import { DOCKER_DROPS_FORWARDS, LEASE_SECONDS } from '../lib/network-helper/requests.ts';
 import { boundSockets } from '../lib/bound-sockets.ts';
-import type { Origins } from '../router/gate/origins.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import type { KeptChore } from '../../lib/chores/chore-types.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
@@ -28,6 +28,11 @@ const POLL_MS = 25;
 type Parts = {
   readonly helper: Pick<NetworkHelper, 'ask' | 'mayHaveRules' | 'onLost'>;
   readonly router: Pick<RouterHandle, 'published' | 'onPublished' | 'onPorts'>;
+  /** The IPv4 networks that the router admits to each of these ports. */
+  readonly admitted: (
+    sources: Routes['sources'],
+    ports: readonly { readonly key: string; readonly access: PortAccess }[],
+  ) => Promise<Readonly<Record<string, readonly string[]>>>;
   readonly sharesNetwork: boolean;
   /** An agent that listens only on loopback leaves the host's firewall alone. */
   readonly wantsShortcuts: boolean;
@@ -36,7 +41,7 @@ type Parts = {
 };
 
 type Routes = Pick<RouteTable, 'published' | 'floating' | 'sleepers'> & {
-  readonly sources: ConstructorParameters<typeof Origins>[0];
+  readonly sources: Pick<RouteTable, 'dynoNetworks' | 'dynoHosts' | 'home' | 'guessesHome'>;
 };
 
 /** `until` is the end of the lease, in mono ms. */
@@ -240,10 +245,7 @@ export class ForwardKeeper implements Disposable {
     const limited = Object.entries(routes.published ?? {}).flatMap(([key, { access }]) =>
       access === undefined ? [] : { key, access },
     );
-    const admitted =
-      limited.length === 0
-        ? {}
-        : (await import('./admitted-blocks.ts')).blocksByPort(routes.sources, limited);
+    const admitted = limited.length === 0 ? {} : await this.#parts.admitted(routes.sources, limited);
     return planForwards({ ...routes, admitted }, report, { addresses, sockets });
   }
 }

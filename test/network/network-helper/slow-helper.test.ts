@@ -44,6 +44,7 @@ test('a stopping dyno waits for the helper to change the forwards, but not forev
     helper: helperWith(answer.promise),
     router: { published: { ranges: {} }, onPublished() {}, onPorts() {} },
     wantsShortcuts: true,
+    admitted: () => Promise.resolve({}),
     chores: testChores(),
     sharesNetwork: false,
     log: pino({ level: 'silent' }),
@@ -71,6 +72,7 @@ async function keeperWith(answer: (body: object) => Promise<null>, ports: PortRe
     router: { published: null, onPublished() {}, onPorts: (tell) => void handlers.push(tell) },
     sharesNetwork: true,
     wantsShortcuts: true,
+    admitted: () => Promise.resolve({}),
     chores: testChores(),
     log: pino({ level: 'silent' }),
   });

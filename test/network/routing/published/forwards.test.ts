@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { REQUESTS } from '../../../../agent/network/lib/network-helper/requests.ts';
 import { staleFlows } from '../../../../agent/network/network-helper/forwards/stale-flows.ts';
-import { blocksByPort } from '../../../../agent/network/published-ports/admitted-blocks.ts';
+import { blocksByPort } from '../../../../agent/network/router/gate/admitted-blocks.ts';
 import { Origins } from '../../../../agent/network/router/gate/origins.ts';
 import { isInNetwork } from '../../../../src/lib/outside/ip-address.ts';
 import type { AppId, DynoId, PeerId } from '../../../../src/ids.ts';

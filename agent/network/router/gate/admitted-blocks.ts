@@ -1,6 +1,6 @@
-import type { PortAccess } from '../../../src/ledger/published-ports/port-access.ts';
-import { ipBytes } from '../../../src/lib/outside/ip-address.ts';
-import { Origins } from '../router/gate/origins.ts';
+import type { PortAccess } from '../../../../src/ledger/published-ports/port-access.ts';
+import { ipBytes } from '../../../../src/lib/outside/ip-address.ts';
+import { Origins } from './origins.ts';
 
 /** An IPv4 network. `first` is its lowest address as a number. */
 type Block = { readonly first: number; readonly bits: number };
