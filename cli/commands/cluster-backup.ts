@@ -1,4 +1,5 @@
 import { PASSPHRASE_HELP, passphraseHeaders, readNewPassphrase, saveBackup } from '../lib/data/backups.ts';
+import { hideFromGit } from '../lib/deploys/hide-from-git.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -12,7 +13,9 @@ export default defineCommand({
   async run(context) {
     const { args, flags, world } = context;
     const file =
-      flags.output ?? args.file ?? `kith-cluster-${new Date(world.now()).toISOString().slice(0, 10)}.tar.age`;
+      flags.output ??
+      args.file ??
+      (await hideFromGit(world, `kith-cluster-${new Date(world.now()).toISOString().slice(0, 10)}.tar.age`));
     const headers = passphraseHeaders(await readNewPassphrase(world));
     await saveBackup(context, `/kith/cluster/backup?partial=${flags.partial}`, file, { headers });
   },

@@ -1,5 +1,4 @@
 import { join, resolve } from 'node:path';
-import { warnIfInCheckout } from '../lib/deploys/checkout-warning.ts';
 import { exportApp } from '../lib/deploys/export/export-app.ts';
 import { ExportFolder } from '../lib/deploys/export/export-folder.ts';
 import { readApp } from '../lib/deploys/export/read-app.ts';
@@ -28,7 +27,6 @@ export default defineCommand({
     using folder = await ExportFolder.open(path);
     const notes = await exportApp(context, app, folder);
     await folder.finish();
-    await warnIfInCheckout(context, path);
     const { version } = app.release;
     if (screen.isJson) return screen.json({ app: app.name, version, path, bytes: folder.bytes, notes });
     for (const note of notes) screen.warn(note);

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { hideFromGit } from '../lib/deploys/hide-from-git.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { DUMP_MS, dumpPath, findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
 import { dumpNameAtSite } from '../lib/data/databases/dump-name.ts';
@@ -20,7 +21,10 @@ export default defineCommand({
     const name = context.site === null ? addon.name : dumpNameAtSite(addon, args.addon);
     const file =
       flags.output ??
-      localPath(context.world.cwd, `${posix.basename(name)}.dump`, 'Choose another name with --output');
+      (await hideFromGit(
+        context.world,
+        localPath(context.world.cwd, `${posix.basename(name)}.dump`, 'Choose another name with --output'),
+      ));
     await saveNewBackup(context, file, `Dumping ${screen.paintErr.cyan(addon.name)}`, () =>
       api.stream(dumpPath(addon), { timeoutMs: DUMP_MS }),
     );

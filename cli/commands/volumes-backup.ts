@@ -2,6 +2,7 @@ import type { VolumeBackupResource } from '../../src/api/data/volume-backup.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import type { Client } from '../lib/api/client.ts';
+import { hideFromGit } from '../lib/deploys/hide-from-git.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { COPY_MS, volumesPath, whileTold, type VolumePath } from '../lib/data/volumes.ts';
 import { saveNewBackup } from '../lib/data/backups.ts';
@@ -34,7 +35,8 @@ export default defineCommand({
         ({ id, bytes, peer }) => `done, ${formatBytes(bytes)} on ${peer.name}: ${id}`,
       );
     }
-    await saveNewBackup(context, file ?? `${args.name}.tar.zst`, label, async (update) => {
+    const output = file ?? (await hideFromGit(context.world, `${args.name}.tar.zst`));
+    await saveNewBackup(context, output, label, async (update) => {
       const archive = await whileTold(api, path, update, () =>
         api.stream(`${path}/backup`, { timeoutMs: COPY_MS }),
       );

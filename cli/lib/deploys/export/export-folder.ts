@@ -8,7 +8,7 @@ import { fileError, fileReason } from '../../line/file-error.ts';
 import { localPath } from '../../local-name.ts';
 import { scratchFolder, type ScratchFolder } from '../../scratch-folder.ts';
 
-/** A private folder that gets its name only when it is complete. Disposing it before that deletes it. */
+/** A private folder that git ignores, and that gets its name only when it is complete. Disposing it before that deletes it. */
 export class ExportFolder implements Disposable {
   bytes = 0;
   readonly #target: string;
@@ -25,7 +25,12 @@ export class ExportFolder implements Disposable {
         hint: 'Choose another folder with --output',
       });
     }
-    return new ExportFolder(target, scratchFolder(`${target}.partial-`));
+    using undo = new DisposableStack();
+    const folder = undo.use(new ExportFolder(target, scratchFolder(`${target}.partial-`)));
+    // This comes before any secret, and goes along if the folder is moved into a clone later.
+    await folder.write('.gitignore', '*\n');
+    undo.move();
+    return folder;
   }
 
   path(name: string): string {
