@@ -71,7 +71,6 @@ import { RedisServer } from './redis-server.ts';
 import { Redis } from './redis.ts';
 import { memoryObstacle } from '../../../../src/data/databases/follower-hosts.ts';
 import { currentSlug } from '../../../../src/ledger/releases/current-release.ts';
-import { resolves } from '../../../../outside/resolves.ts';
 import { nearApp } from '../../../../src/hosts/nearness/near-app.ts';
 import { areNear } from '../../../../src/hosts/nearness/places.ts';
 import { SERVER_OWNER } from '../../../../src/ledger/events/actor.ts';
@@ -144,16 +143,21 @@ export class AgentRedisServers implements RedisServers {
       if (!haveUpgraded(this.#parts.localPeer.peers(), FORMAT_WITH_SEPARATE_REDIS))
         return isPlain && !evicts ? null : `${shares} a host runs an older version of Kith`;
       if (await this.#takeFirst(first, addon, policy, signal)) return null;
-      if (
-        addon.plan === DEFAULT_PLAN &&
-        !evicts &&
-        !this.#tenants().some(beganInDatabaseZero) &&
-        !(await resolves(this.#hostFor(addon, this.#sizeFor(addon))))
-      )
-        return `${shares} no host can start another server`;
+      await this.#mustHaveHost(addon);
     }
     await this.#claim(await this.#setUp(addon, policy, signal), addon, signal);
     return null;
+  }
+
+  /** On a shared server, apps would get each other's pub/sub messages. */
+  async #mustHaveHost(addon: Addon): Promise<void> {
+    await this.#hostFor(addon, this.#sizeFor(addon)).catch((cause: unknown) => {
+      if (!(cause instanceof PlatformError) || cause.code !== 'setup_failed') throw cause;
+      throw new PlatformError(cause.code, `Each Redis add-on needs its own server. ${cause.message}`, {
+        hint: 'Fix that, for example by stopping an app or adding a host with `kith invite`, and try again. Apps that may share data can use one add-on with `kith addons:attach`',
+        cause,
+      });
+    });
   }
 
   /** A numbered add-on from the trash gets a number again, because its app may have that in its settings. */
@@ -232,7 +236,7 @@ export class AgentRedisServers implements RedisServers {
     }
     if (!(await this.#server(extra).whileAnswering(signal, isCopied))) return false;
     await this.#untilFollowed(extra, signal);
-    await this.#copySchedules(addon, extra);
+    await this.#copySchedules(addon, extra, true);
     await this.#provider(first).deprovision({ uuid: addon.id }, soon(signal));
     await this.#server(extra).whileAnswering(signal, forgetCopy);
     return true;
@@ -275,7 +279,7 @@ export class AgentRedisServers implements RedisServers {
       volume ? writerOf(volume) : await this.#hostFor(addon, size),
     );
     await servers.untilUp(app.name, signal);
-    if (!addon.accepted) await this.#copySchedules(addon, app);
+    if (!addon.accepted) await this.#copySchedules(addon, app, false);
     return mustFindApp(localPeer.view(), app.id);
   }
 
@@ -307,18 +311,20 @@ export class AgentRedisServers implements RedisServers {
     return areNear(near.places, beside, best) ? beside : best;
   }
 
-  /** A schedule for the provider's server is meant for all Redis data. An add-on from the trash also keeps its own. */
-  async #copySchedules({ from }: Addon, { id: app }: App): Promise<void> {
+  /** A target outside the cluster gets the new server only if it got this add-on's keys before. */
+  async #copySchedules({ from }: Addon, { id: app }: App, hasMoved: boolean): Promise<void> {
     const view = this.#parts.localPeer.view();
-    const models = [this.#first(), ...(from === null ? [] : extraServersOf(view, from))].map(
-      (each) => each?.id,
-    );
+    const first = this.#first()?.id;
+    const former = from === null ? [] : extraServersOf(view, from).map(({ id }) => id);
+    const wasOnFirst = hasMoved || (from !== null && former.length === 0);
     for (const model of view.backups.schedules.values()) {
       if (
         model.isEnded ||
         model.isInherited === true ||
         model.subject.type !== 'volume' ||
-        !models.includes(model.subject.app)
+        !(model.subject.app === first
+          ? wasOnFirst || model.target.type === 'peer'
+          : former.includes(model.subject.app))
       )
         continue;
       const subject = { type: 'volume', app, name: model.subject.name } as const;
