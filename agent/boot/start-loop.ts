@@ -16,6 +16,7 @@ import type { AllServices } from './user-services.ts';
 import { LeaseFiles } from '../peer/lease-files.ts';
 import { needsGuard } from '../../src/lib/limits/needs-lease.ts';
 import { verdictOf } from '../../src/hosts/membership/membership.ts';
+import { isRehearsal } from '../../src/ledger/safeguards/standing.ts';
 import { screenServers } from './screen-servers.ts';
 import { expectDyno } from './dyno-trash.ts';
 
@@ -31,6 +32,13 @@ export async function startLoop(parts: AsyncDisposableStack, agent: AllServices)
   };
   await store.append([], { ports });
   runtime.allowApi?.({ host: agent.routerHost, port: ports.api });
+  const blockOutbound = (): void => runtime.blockOutbound?.(isRehearsal(agent.view()));
+  blockOutbound();
+  agent.chores.keep({
+    name: "follow the cluster's standing",
+    watch: () => [agent.view().standing],
+    run: blockOutbound,
+  });
   screenServers(agent);
   const adopted = await adoptDynos(agent);
   const held = await agent.floating.adopt();

@@ -69,7 +69,10 @@ export default defineCommand({
       screen.warn(
         'From its next backup on, each schedule deletes the backups that it does not keep, also those from before the restore. See `kith backups`',
       );
-    if (rehearsal === true) screen.warn(`A rehearsal holds back ${HELD_BACK}. To end it, run ${MAKE_REAL}`);
+    if (rehearsal === true)
+      screen.warn(
+        `A rehearsal holds back ${HELD_BACK}. Dynos cannot connect to anything outside the cluster, unless they run without Docker or in the host's network. To end the rehearsal, run ${MAKE_REAL}`,
+      );
     if (hours !== undefined && cluster.log_retention_hours === null)
       screen.warn('log-retention has no effect until you run `kith cluster:set week-of-logs=on`');
     if (ports != null) for (const problem of await closedWebPorts(api, ports)) screen.warn(problem);

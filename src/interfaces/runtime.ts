@@ -264,6 +264,11 @@ export interface Runtime extends AsyncDisposable {
   allowPorts(numbers: readonly number[], router?: readonly RouterPort[]): Promise<void>;
   /** Lets dynos connect to the agent's API. Absent if nothing keeps them from it. */
   allowApi?(place: { readonly host: string; readonly port: number }): void;
+  /**
+   * Keeps dynos from connecting to other computers, except those in the host's network. Running dynos follow soon, and
+   * no new one starts without the block. Absent if dynos share the host's network.
+   */
+  blockOutbound?(isBlocked: boolean): void;
   /** Makes these hostnames resolve to `address` in dynos. Absent if dynos look up names as the host does. */
   nameApps?(names: readonly string[], address: string): Promise<void>;
   /** Finds problems with the dynos' network or limits, within 2 s. `host` and `appOf` give the names to use in messages. */

@@ -121,6 +121,22 @@ describe.for([
   });
   afterAll(() => parts.disposeAsync());
 
+  test("a rehearsal's block holds for running and new dynos, outlasts a flush, and ends", async () => {
+    await call('blockOutbound', true);
+    const download = `{ ${DOWNLOAD}; } 2>/dev/null`;
+    await untilPrints(dyno, download, '0');
+    const second = await start();
+    expect(await call('exec', second, download)).toBe('0');
+    await onHost('iptables -F KITH-OUT-kith0');
+    await vi.waitFor(async () => {
+      await call('problems');
+      expect(await call('exec', second, download)).toBe('0');
+    }, SOON);
+    await call('blockOutbound', false);
+    await untilPrints(second, download, `${BYTES}`);
+    expect(await onHost('iptables-save')).not.toContain('KITH-CUT');
+  });
+
   test('a new network avoids the routes of all tables', () => {
     expect(range).toBe('172.20.0.0/16');
   });

@@ -33,6 +33,7 @@ const calls = {
   exec: async (dyno: DynoId, command: string) =>
     (await text((await runtime.exec(dyno, { command, env: {}, tty: null })).stdio)).trim(),
   problems: async () => ((await runtime.examine?.('attic')) ?? []).filter(({ id }) => id.startsWith('dyno_')),
+  blockOutbound: (isBlocked: boolean) => runtime.blockOutbound?.(isBlocked),
   exited: () => exited,
   takeLog: () => logged.splice(0).map((line) => (JSON.parse(line) as { msg: string }).msg),
 };

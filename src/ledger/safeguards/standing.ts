@@ -87,7 +87,7 @@ export function standingNotes(standing: ClusterStanding, sign: string | null): r
   if (standing === 'provisional')
     return [`This cluster has replaced the original. ${MAY_YIELD}, unless you run ${MAKE_REAL}`];
   return [
-    `This cluster is a rehearsal${sign === null ? '' : `, because ${sign}`}. It holds back ${HELD_BACK}. Apps still have their real config vars`,
+    `This cluster is a rehearsal${sign === null ? '' : `, because ${sign}`}. It holds back ${HELD_BACK}`,
     REHEARSAL_HINT,
   ];
 }

@@ -23,7 +23,12 @@ async function make(more: object, untilArmed = async () => {}) {
     inspect: async () => ({ NetworkSettings: { Networks: {} } }),
     getArchive: async () => null,
   });
-  const rules = { enter: async () => null, leave: () => {}, nameServersFor: () => undefined };
+  const rules = {
+    enter: async () => null,
+    leave: () => {},
+    forget: () => {},
+    nameServersFor: () => undefined,
+  };
   const parts = {
     engine: {
       modem: {},

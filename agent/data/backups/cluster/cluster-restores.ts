@@ -121,7 +121,10 @@ export class ClusterRestores {
       const notes = await this.#loading;
       this.#isLoaded = true;
       this.#parts.setbacks.succeeded(WORK);
-      return notes;
+      const { localPeer } = this.#parts;
+      const own = localPeer.peers().find(({ peer }) => peer === localPeer.self);
+      const { outboundNotes } = await import('../../../../src/data/backups/outbound-notes.ts');
+      return [...notes, ...outboundNotes(localPeer.view(), own?.facts?.runtime)];
     } catch (error) {
       if (this.#parts.closing.aborted)
         throw new PlatformError('restarting', 'The agent is restarting, and will then continue the restore', {

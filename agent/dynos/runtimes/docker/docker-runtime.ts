@@ -362,6 +362,10 @@ class DockerRuntime implements Runtime {
     this.#parts.hostAccess.allowApi(place);
   }
 
+  blockOutbound(isBlocked: boolean): void {
+    this.#parts.hostAccess.blockOutbound(isBlocked);
+  }
+
   async nameApps(names: readonly string[], address: string): Promise<void> {
     await this.#parts.groups.nameApps(names, address);
   }

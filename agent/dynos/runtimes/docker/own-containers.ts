@@ -44,6 +44,7 @@ export async function discardDyno(
   await hostAccess.leave(dyno);
   try {
     for (const id of containers) if (id !== undefined) await removals.remove(id);
+    hostAccess.forget(dyno);
     await files.remove(dyno);
   } catch (err) {
     log.warn({ dyno, err }, "could not remove the dyno's containers yet");

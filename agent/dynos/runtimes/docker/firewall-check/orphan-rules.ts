@@ -1,5 +1,5 @@
 /*
- * Service names and `host_ports` know a dyno by its address. An agent that is killed leaves these rules for its next
+ * Service names, `host_ports` and a rehearsal's block know a dyno by its address. An agent that is killed leaves these rules for its next
  * start. If another agent takes its place on the Engine instead, a new dyno would inherit them with the address.
  */
 import type { ContainerInfo } from 'dockerode';
@@ -47,15 +47,17 @@ function addressRules({ ipv4, ipv6 }: Ruleset, bridge: string): readonly Address
     .flatMap((jump) => /KITH-SVC-\w+$/.exec(jump)?.[0] ?? [])
     .flatMap((chain) => rulesIn(ipv4, chain));
   return [
-    ...parseRules('iptables -t filter', rulesIn(ipv4, `KITH-IN-${bridge}`)),
-    ...parseRules('ip6tables -t filter', rulesIn(ipv6, `KITH-IN-${bridge}`)),
+    ...[`KITH-IN-${bridge}`, `KITH-OUT-${bridge}`].flatMap((chain) => [
+      ...parseRules('iptables -t filter', rulesIn(ipv4, chain)),
+      ...parseRules('ip6tables -t filter', rulesIn(ipv6, chain)),
+    ]),
     ...parseRules('iptables -t nat', forwards),
   ];
 }
 
 function parseRules(command: string, rules: readonly string[]): readonly AddressRule[] {
   return rules.flatMap((rule) => {
-    const peer = / KITH-(?:SVC|OWN)-(\w+)/.exec(rule)?.[1];
+    const peer = / KITH-(?:SVC|OWN|CUT)-(\w+)/.exec(rule)?.[1];
     const address = / -s ([^/ ]+)/.exec(rule)?.[1];
     if (peer === undefined || address === undefined) return [];
     return { peer, address, deletion: `${command} -w 10 ${rule.replace(/^-A/, '-D')}` };

@@ -6,6 +6,9 @@
  * - The ports of dynos in the host's network. Such programs declare none, so a helper looks for their sockets.
  * - Every port, for a dyno with the privilege `host_ports`. The rule names its address, so it must go before another
  *   dyno starts with that address.
+ *
+ * In a rehearsal, further rules keep dynos from connecting to other computers. They name addresses too, because builds
+ * and the dynos of other agents share the bridge.
  */
 import { isIPv6 } from 'node:net';
 import { dequal } from 'dequal';
@@ -30,17 +33,25 @@ const LOOK_EVERY_MS = 3_000;
 const RETRY = { firstMs: LOOK_EVERY_MS, maxMs: 15_000 };
 
 type Parts = HelperParts & { readonly network: DynoNetwork; readonly chores: Chores };
-type Rules = readonly { readonly family: ExpectedRule['family']; readonly matches: readonly string[] }[];
+type Rules = readonly {
+  readonly family: ExpectedRule['family'];
+  readonly matches: readonly string[];
+  readonly blocked: readonly string[];
+}[];
 
 export class HostAccess {
   readonly #parts: Parts;
   readonly #updating: KeptChore;
   readonly #chain: string;
+  readonly #blockChain: string;
   readonly #finder: KeptHelper;
   /** The containers in the host's network, by dyno. */
   readonly #onHost = new Map<string, string>();
   /** The addresses that have `host_ports`, by dyno. */
   readonly #trusted = new Map<string, readonly string[]>();
+  /** The addresses of all dynos on the bridge. */
+  readonly #bridged = new Map<string, readonly string[]>();
+  #blocksOutbound = false;
   readonly #inTurn = oneAtATime();
   #api: readonly RouterPort[] = [];
   #listeners: readonly HostListener[] = [];
@@ -54,6 +65,7 @@ export class HostAccess {
   constructor(parts: Parts) {
     this.#parts = parts;
     this.#chain = `KITH-OWN-${parts.helper.peer}`;
+    this.#blockChain = `KITH-CUT-${parts.helper.peer}`;
     this.#finder = new KeptHelper(parts, listenerHelper);
     this.#updating = parts.chores.keep({
       name: 'update the ports that dynos reach on this host',
@@ -66,6 +78,11 @@ export class HostAccess {
 
   allowApi({ host, port }: Place): void {
     this.#api = isLoopback(host) ? [] : [{ host, port, protocol: 'tcp' }];
+    this.#updating.wake();
+  }
+
+  blockOutbound(isBlocked: boolean): void {
+    this.#blocksOutbound = isBlocked;
     this.#updating.wake();
   }
 
@@ -83,7 +100,7 @@ export class HostAccess {
     this.#updating.wake();
     await this.#apply().catch((err: unknown) => {
       // Otherwise, outdated rules only keep some ports closed.
-      if (holder.hosts.some((address) => this.#written.has(address))) throw err;
+      if (this.#blocksOutbound || holder.hosts.some((address) => this.#written.has(address))) throw err;
     });
   }
 
@@ -94,12 +111,23 @@ export class HostAccess {
     if (this.#hasAdopted && !this.#parts.closing.aborted) await this.#apply().catch(this.#updating.wake);
   }
 
+  /** Call once the dyno's network is gone. Its sidecars can use that after the dyno has exited. */
+  forget(dyno: string): void {
+    if (this.#bridged.delete(dyno) && this.#blocksOutbound) this.#updating.wake();
+  }
+
   /** Empty while a change is under way. */
   expectedRules(): readonly ExpectedRule[] {
-    const chain = `KITH-IN-${this.#parts.network.bridge}`;
-    return (this.#applied ?? [])
-      .filter(({ matches }) => matches.length > 0)
-      .map(({ family }) => ({ family, chain, words: [`-g ${this.#chain}`] }));
+    const { bridge } = this.#parts.network;
+    return (this.#applied ?? []).flatMap(({ family, matches, blocked }) => [
+      ...(matches.length > 0 ? [{ family, chain: `KITH-IN-${bridge}`, words: [`-g ${this.#chain}`] }] : []),
+      ...(blocked.length > 0
+        ? [
+            { family, chain: `KITH-OUT-${bridge}`, words: [`-j ${this.#blockChain}`] },
+            { family, chain: this.#blockChain, words: ['-j REJECT'] },
+          ]
+        : []),
+    ]);
   }
 
   /** Writes the rules again, after the host may have lost them. */
@@ -115,6 +143,7 @@ export class HostAccess {
     this.#api = [];
     this.#onHost.clear();
     this.#trusted.clear();
+    this.#bridged.clear();
     await this.#apply();
   }
 
@@ -123,6 +152,7 @@ export class HostAccess {
       if (hosts[0] === this.#parts.network.gateway) this.#onHost.set(dyno, container);
       return;
     }
+    this.#bridged.set(dyno, hosts);
     // The Engine may have given out an address again before it reported the end of its dyno.
     for (const [other, addresses] of this.#trusted)
       if (addresses.some((address) => hosts.includes(address))) this.#trusted.delete(other);
@@ -141,6 +171,7 @@ export class HostAccess {
     const running = new Set(this.#onHost.values());
     const ports = [...this.#api, ...this.#listeners.filter(({ container }) => running.has(container))];
     const sources = [...this.#trusted.values()].flat();
+    const blocked = this.#blocksOutbound ? [...new Set([...this.#bridged.values()].flat())] : [];
     const families = this.#parts.network.hasIpv6 ? (['ipv4', 'ipv6'] as const) : (['ipv4'] as const);
     return families.map((family) => ({
       family,
@@ -148,6 +179,7 @@ export class HostAccess {
         ...new Set(ports.filter((port) => isIn(family, port)).map((port) => portMatch(port).join(' '))),
         ...sources.filter((each) => isIPv6(each) === (family === 'ipv6')).map((each) => `-s ${each}`),
       ],
+      blocked: blocked.filter((each) => isIPv6(each) === (family === 'ipv6')),
     }));
   }
 
@@ -158,11 +190,16 @@ export class HostAccess {
       this.#applied = null;
       const sources = [...this.#trusted.values()].flat();
       this.#written = new Set([...this.#written, ...sources]);
-      const args = wanted.flatMap(({ family, matches }) => [
+      const args = wanted.flatMap(({ family, matches, blocked }) => [
         family === 'ipv4' ? 'iptables' : 'ip6tables',
         matches.join('\n'),
+        blocked.join('\n'),
       ]);
-      await runHostScript(SCRIPT, [this.#parts.network.bridge, this.#chain, ...args], this.#parts.helper);
+      await runHostScript(
+        SCRIPT,
+        [this.#parts.network.bridge, this.#chain, this.#blockChain, ...args],
+        this.#parts.helper,
+      );
       this.#applied = wanted;
       this.#written = new Set(sources);
     });

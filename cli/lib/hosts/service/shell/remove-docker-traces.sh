@@ -23,5 +23,5 @@ if [ -n "$network" ]; then
   dock network rm $network >/dev/null
 fi
 # KITH-BRIDGES stays, because the kernel keeps filtering bridges until the next boot.
-remove_chains kith0 'KITH-((IN|OUT|MSS)-kith0|(TCP|APP|SVC|OWN)-[0-9a-f]+)'
+remove_chains kith0 'KITH-((IN|OUT|MSS)-kith0|(TCP|APP|SVC|OWN|CUT)-[0-9a-f]+)'
 echo 'done'
