@@ -5,7 +5,7 @@ import { parseSizeMiB } from '../lib/line/parse-size.ts';
 import { keyValue } from '../../src/lib/text/overridden.ts';
 
 const FORMS =
-  'The settings copies, failover, backups and outside are on or off. Failover can also be patient or fast. The others are at=CRON, time-zone=ZONE, keep=COUNT, test-days=COUNT and test-budget=SIZE. An office backs up its sites with sites=on, and has sites-at=CRON, sites-quota=SIZE and sites-budget=SIZE or off';
+  'The settings copies, failover and backups are on or off. Failover can also be patient or fast. The others are at=CRON, time-zone=ZONE, keep=COUNT, test-days=COUNT and test-budget=SIZE. An office backs up its sites with sites=on, and has sites-at=CRON, sites-quota=SIZE and sites-budget=SIZE or off';
 
 const CLEARED = new Map([
   ['at=', 'cron'],

@@ -91,11 +91,13 @@ function Settings({ policy }: Props): VNode {
       <Select label="Wait for a silent host" name="pace" options={PACES} value={policy.pace ?? 'fast'} />
       <Checkbox label="Include live copies that now wait for a command" name="adopt" />
       <More>
-        <Checkbox
-          label="Also back up to the outside target of another schedule"
-          name="outside"
-          isChecked={policy.outside}
-        />
+        {policy.outside && (
+          <Checkbox
+            label="Keep backing up to targets that were named for other data"
+            name="outside"
+            isChecked
+          />
+        )}
         <Field label="Time of backups" name="cron" value={policy.cron} hint="A cron expression" />
         <Field label="Time zone" name="zone" value={policy.time_zone} />
         <Field label="Backups to keep" name="keep" type="number" min={1} value={policy.keep} />
@@ -148,7 +150,7 @@ function changeOf(form: FormData, before: PolicyResource): Change {
     failover: isChecked(form, 'failover'),
     ...((before.pace !== undefined || pace === 'patient') && { pace }),
     backups: isChecked(form, 'backups'),
-    outside: isChecked(form, 'outside'),
+    ...(before.outside && !isChecked(form, 'outside') && { outside: false }),
     adopt: isChecked(form, 'adopt'),
     cron: textOf(form, 'cron'),
     time_zone: textOf(form, 'zone'),

@@ -31,6 +31,7 @@ import { chooseEngine } from './backup-engine.ts';
 import { scheduleKey } from '../../../src/data/backups/resumed-schedules.ts';
 import { isSpared, SPARED_HINT } from '../../../src/ledger/backups/spared-targets.ts';
 import { mustFindBackupSite } from '../../../src/ledger/backups/backup-sites.ts';
+import { isBorrowed } from '../../../src/ledger/protection/opt-outs.ts';
 import { policyNotes, replacedSchedule } from '../../../src/data/protection/policy-notes.ts';
 import { shortenedRetention } from '../../../src/data/backups/shortened-retention.ts';
 import { DEFAULT_POLICY } from '../../../src/ledger/protection/policy.ts';
@@ -168,8 +169,10 @@ function leftOut(
 }
 
 async function end(request: ApiRequest): Promise<Reply<BackupScheduleResource>> {
-  // Without its mark, the schedule tells the policy that a user ended it.
-  const { isInherited: _mark, ...schedule } = { ...mustBackupSchedule(request), isEnded: true };
+  const running = mustBackupSchedule(request);
+  // Without its mark, a schedule ends all of the policy's backups of its data. A borrowed target goes alone.
+  const { isInherited: _mark, ...unmarked } = running;
+  const schedule = { ...(isBorrowed(running) ? running : unmarked), isEnded: true };
   await request.command({ type: 'backup.schedule', schedule });
   request.api.backups.release(schedule);
   const notes = policyNotes(request.view(), schedule);

@@ -16,6 +16,8 @@ import {
 } from '../../../src/ledger/format.ts';
 import { policyOf } from '../../../src/ledger/protection/policy.ts';
 import type { Policy } from '../../../src/ledger/protection/protection-types.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import { isBorrowed } from '../../../src/ledger/protection/opt-outs.ts';
 import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
 import { changedPolicy, SITE_QUOTA_MIB } from '../../../src/data/protection/changed-policy.ts';
 import { adoptCopies, declineBackups, resetChoices } from '../../../src/data/protection/choices.ts';
@@ -106,6 +108,14 @@ async function write(request: ApiRequest, commands: Iterable<Command>): Promise<
 function changed(request: ApiRequest, change: Change): Policy {
   const { localPeer } = request.api;
   const before = current(request);
+  if (change.outside === true && !borrows(request))
+    throw new PlatformError(
+      'invalid_params',
+      'Cannot turn "outside" on: a target gets only the data that you name',
+      {
+        hint: 'To send all data to one, run `kith backups:schedule cluster --to TARGET`',
+      },
+    );
   if (before.sites !== undefined || !Object.keys(change).some((key) => key.startsWith('sites')))
     return changedPolicy(before, change, localZone());
   request.mustHaveUpgraded(FORMAT_WITH_SITE_REPAIRS, 'backups of sites');
@@ -119,7 +129,16 @@ function current(request: ApiRequest): Policy {
 }
 
 function shown(request: ApiRequest, policy: Policy = current(request)): PolicyResource {
-  if (isRehearsal(request.view())) return policyResource(policy, 'this cluster is a rehearsal');
+  if (isRehearsal(request.view()))
+    return policyResource(policy, borrows(request), 'this cluster is a rehearsal');
   const [older] = olderMembers(request.peers(), FORMAT_WITH_PROTECTION);
-  return policyResource(policy, older === undefined ? null : `"${older.name}" runs an older agent`);
+  return policyResource(
+    policy,
+    borrows(request),
+    older === undefined ? null : `"${older.name}" runs an older agent`,
+  );
+}
+
+function borrows(request: ApiRequest): boolean {
+  return request.view().backups.schedules.values().some(isBorrowed);
 }

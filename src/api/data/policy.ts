@@ -13,7 +13,7 @@ export type PolicyResource = {
   /** How long a volume waits for a silent host. Absent in an older cluster that has not chosen, which is fast. */
   readonly pace?: 'fast' | 'patient';
   readonly backups: boolean;
-  /** Whether backups also go to a directory, bucket or backup site that another schedule uses. */
+  /** Whether schedules that an older policy made still use a target that was named for other data. */
   readonly outside: boolean;
   readonly cron: string;
   readonly time_zone: string;
@@ -47,13 +47,13 @@ export const EFFECT_TITLES = [
   ['opt-out', 'Left as you chose'],
 ] as const;
 
-export function policyResource(policy: Policy, whyPaused: string | null): PolicyResource {
+export function policyResource(policy: Policy, borrows: boolean, whyPaused: string | null): PolicyResource {
   return {
     copies: policy.hasCopies,
     failover: policy.hasFailover,
     ...(policy.pace !== undefined && { pace: policy.pace }),
     backups: policy.hasBackups,
-    outside: policy.usesOutside,
+    outside: policy.usesOutside && borrows,
     cron: policy.cron,
     time_zone: policy.zone,
     keep: policy.keep,
@@ -82,7 +82,8 @@ export function describePolicy(policy: PolicyResource): Readonly<Record<string, 
       ? `with three or more hosts, after ${formatDuration(WAIT_MS[pace])} (${pace})`
       : 'off',
     Backups: policy.backups ? `${time} (${zone}), keeping ${keep}` : 'off',
-    'Outside backups': policy.backups && policy.outside ? 'once a schedule has an outside target' : 'off',
+    ...(policy.backups &&
+      policy.outside && { 'Outside backups': 'to targets that were named for other data' }),
     'Test restores':
       days === 0 ? 'off' : `every ${every}, within ${largeSize(policy.test_budget_mib * 1024 ** 2)}`,
     ...(policy.sites !== undefined && { 'Backups of sites': policy.sites ? sitesText(policy) : 'off' }),

@@ -14,6 +14,7 @@ const change = z
     /** Turns `failover` on, unless that is named too. */
     pace: z.enum(['fast', 'patient']),
     backups: z.boolean(),
+    /** False ends the policy's schedules to targets that were named for other data. It cannot be turned on. */
     outside: z.boolean(),
     cron: clearable(label(100)),
     time_zone: clearable(label(100)),

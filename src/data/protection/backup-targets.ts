@@ -14,7 +14,7 @@ import { fitsNextBackup, type Room } from './room.ts';
 import { liveHost, type Sight, subjectOfVolume } from './sight.ts';
 import type { PeerFacts } from '../../facts.ts';
 import { failedCheck } from '../../ledger/backups/failed-backups.ts';
-import { schedulesOf } from '../../ledger/protection/opt-outs.ts';
+import { isBorrowed, schedulesOf } from '../../ledger/protection/opt-outs.ts';
 import { homeOf } from '../../ledger/volumes/home-of.ts';
 import { isInClusterBackup } from '../../ledger/backups/cluster-cover.ts';
 import { snapshotSize } from '../../lib/limits/size-guesses.ts';
@@ -122,24 +122,22 @@ function canResume(sight: Sight, owned: OwnedVolume, { peer, disk }: PeerFacts):
 }
 
 /**
- * The user's schedule whose target and passphrase the policy borrows. There is none if the cluster is backed up to such
- * a target: that backup has the data, or a user has left it out.
+ * The user's schedules whose targets and passphrases these schedules of the policy have borrowed. The policy borrows no
+ * new target. A loan ends with the user's schedule, or once the cluster is backed up outside.
  */
-export function outsideModel(view: View, active: readonly BackupSchedule[]): BackupSchedule | undefined {
+export function lendingSchedules(view: View, active: readonly BackupSchedule[]): readonly BackupSchedule[] {
+  const borrowed = active.filter(isBorrowed);
+  if (borrowed.length === 0) return [];
   const outside = activeBackupSchedules(view).filter(
     (each) => each.isInherited !== true && isUsable(view, each),
   );
-  if (outside.some(({ subject }) => subject.type === 'cluster')) return undefined;
-  const away = outside.filter(({ target }) => target.type !== 'directory');
-  const models = away.length > 0 ? away : outside;
-  const used = models.filter(({ target }) => active.some((each) => isSamePlace(each.target, target)));
-  return (
-    used.find(({ passphrase }) =>
-      active.some((each) => passphrase !== null && isSameSealed(passphrase, each.passphrase)),
-    ) ??
-    used[0] ??
-    models[0]
-  );
+  if (outside.some(({ subject }) => subject.type === 'cluster')) return [];
+  return borrowed.flatMap(({ target, passphrase }) => {
+    const there = outside.filter((each) => isSamePlace(each.target, target));
+    return (
+      there.find((each) => passphrase !== null && isSameSealed(passphrase, each.passphrase)) ?? there[0] ?? []
+    );
+  });
 }
 
 function isUsable(view: View, { target, passphrase }: BackupSchedule): boolean {

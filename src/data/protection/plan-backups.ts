@@ -10,7 +10,7 @@ import { policyOf } from '../../ledger/protection/policy.ts';
 import type { View } from '../../ledger/view.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
-import { backupHosts, isLeftToCluster, isOutgrown, outsideModel } from './backup-targets.ts';
+import { backupHosts, isLeftToCluster, isOutgrown, lendingSchedules } from './backup-targets.ts';
 import type { Room } from './room.ts';
 import { USB_HINT } from '../../lib/limits/disk-reserve.ts';
 import type { PeerId } from '../../ids.ts';
@@ -21,9 +21,6 @@ import { daysKept, nightlyRuns } from '../backups/nightly-runs.ts';
 import { isSpared } from '../../ledger/backups/spared-targets.ts';
 import { shortenedRetention } from '../backups/shortened-retention.ts';
 import { standingOf } from '../../ledger/backups/proofs.ts';
-
-/** An admin gets an hour to object before other apps' data goes to a target that was chosen for one. */
-const OUTSIDE_FACTOR = 60;
 
 type Place = Pick<BackupSchedule, 'target' | 'passphrase'>;
 
@@ -80,8 +77,7 @@ export function* planBackups(
       yield { tag: 'gap', subject, text: `${lack} on a host, because ${room.whyNone([owned])}${hint}` };
     }
     for (const peer of hosts) places.push({ target: { type: 'peer', peer }, passphrase: null });
-    const model = usesOutside ? outsideModel(view, active) : undefined;
-    if (model !== undefined) places.push(model);
+    if (usesOutside) places.push(...lendingSchedules(view, active));
   }
   if (hasBackups && choice === 'own' && !hasOwnBackup(view, subject)) return;
   const wanted = places.map((place) => scheduleAt(sight, subject, place, !isOfServer(sight, owned)));
@@ -118,9 +114,7 @@ function scheduleAt(
   // Two peers that plan at once choose the same name.
   const mark = hash('sha256', `${id} ${before?.repository} ${passphrase?.join()}`).slice(0, 6);
   const repository = (continues ? before.repository : undefined) ?? repositoryName(view, subject, mark);
-  const firstAt =
-    (before?.isEnded === false ? before.firstAt : undefined) ??
-    now + (settleMs ?? 0) * (target.type === 'peer' ? 1 : OUTSIDE_FACTOR);
+  const firstAt = (before?.isEnded === false ? before.firstAt : undefined) ?? now + (settleMs ?? 0);
   return {
     id,
     subject,

@@ -5,7 +5,6 @@ import { backupSubjectText, isSamePlace } from '../../ledger/backups/describe-ba
 import { backupChoice } from '../../ledger/protection/opt-outs.ts';
 import { policyOf } from '../../ledger/protection/policy.ts';
 import type { View } from '../../ledger/view.ts';
-import { outsideModel } from './backup-targets.ts';
 
 /** The policy's schedule whose settings a user's new one takes over. A passphrase stays with its target. */
 export function replacedSchedule(
@@ -21,15 +20,10 @@ export function replacedSchedule(
 }
 
 /** What the policy does because a user has just set or ended this schedule. */
-export function policyNotes(view: View, { subject, target, isEnded }: BackupSchedule): readonly string[] {
-  const { hasBackups, usesOutside } = policyOf(view);
-  if (!hasBackups || subject.type === 'cluster') return [];
-  if (backupChoice(view, subject) === 'off')
-    return [
-      `The protection policy no longer backs up the ${backupSubjectText(view, subject)} to any target. To undo that, run \`kith protection:reset -a ${view.apps.get(subject.app)?.name}\``,
-    ];
-  if (isEnded || !usesOutside || target.type === 'peer' || outsideModel(view, []) === undefined) return [];
+export function policyNotes(view: View, { subject }: BackupSchedule): readonly string[] {
+  if (!policyOf(view).hasBackups || subject.type === 'cluster' || backupChoice(view, subject) !== 'off')
+    return [];
   return [
-    "The protection policy may also send all other apps' data to this target, with this passphrase, starting in an hour. To prevent that, run `kith protection:set outside=off`",
+    `The protection policy no longer backs up the ${backupSubjectText(view, subject)} to any target. To undo that, run \`kith protection:reset -a ${view.apps.get(subject.app)?.name}\``,
   ];
 }

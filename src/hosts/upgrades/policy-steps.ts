@@ -1,6 +1,5 @@
 import { allVolumes, volumesOfSchedule } from '../../data/backups/obstacles.ts';
 import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
-import { backupTargetText } from '../../ledger/backups/describe-backup.ts';
 import { failoverChoice } from '../../ledger/protection/opt-outs.ts';
 import { POLICY_OFF, policyOf } from '../../ledger/protection/policy.ts';
 import type { Policy } from '../../ledger/protection/protection-types.ts';
@@ -129,15 +128,11 @@ function effectsOf(sight: StepSight): readonly (string | null)[] {
     ...schedules.flatMap((schedule) => volumesOfSchedule(view, schedule)),
     ...sight.servers.filter(({ engine }) => hasDatabases && engine === 'postgresql'),
   ];
-  const outside = schedules.flatMap(({ target }) =>
-    target.type === 'peer' ? [] : { name: backupTargetText(view, target) },
-  );
   return [
     naming(
       `Backs up ${amount(sight, saved)} of these apps`,
       saved.map(({ app }) => app),
     ),
-    naming('Also sends those backups to', outside),
     naming(
       `Copies ${amount(sight, copied)} of these apps`,
       copied.map(({ app }) => app),

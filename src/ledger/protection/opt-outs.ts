@@ -37,3 +37,8 @@ export function schedulesOf(
     (each) => dequal(each.subject, subject) && !isPointSchedule(each),
   );
 }
+
+/** A running schedule to a target that a user has named for other data. Only policies before format 24 make them. */
+export function isBorrowed({ isInherited, isEnded, subject, target }: BackupSchedule): boolean {
+  return isInherited === true && !isEnded && subject.type !== 'cluster' && target.type !== 'peer';
+}

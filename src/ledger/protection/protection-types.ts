@@ -8,7 +8,7 @@ export type Policy = {
   /** How long volumes wait for a silent host. A cluster from before format 17 has none, and is fast. */
   readonly pace?: 'fast' | 'patient';
   readonly hasBackups: boolean;
-  /** Backups also go to a directory, bucket or backup site that another schedule uses. */
+  /** False ends the schedules that `isBorrowed` finds. Agents before format 24 make such schedules while it is true. */
   readonly usesOutside: boolean;
   readonly cron: string;
   readonly zone: string;

@@ -21,6 +21,7 @@ export const PROBLEM_PAGES: Readonly<Record<ProblemId, string>> = {
   backup_check_failed: 'docs/data/test-restores.md#checks-of-restics-repository',
   backup_failed: 'docs/data/backups.md#when-a-backup-fails',
   backup_lacks_cluster: 'docs/trouble/lost-cluster.md',
+  backup_target_borrowed: 'docs/data/protection.md#backups-outside-the-cluster',
   backup_missing: 'docs/data/backups.md#when-a-backup-fails',
   backup_proof_failed: 'docs/data/test-restores.md#results',
   backup_site_failing: 'docs/sites/backups.md#slow-links-and-outages',

@@ -3,7 +3,7 @@ import type { BackupRun, BackupSchedule, BackupsView } from '../../../src/ledger
 import type { Proof } from '../../../src/ledger/backups/proof-types.ts';
 import { proofKey } from '../../../src/ledger/backups/fold-proofs.ts';
 import { DEFAULT_POLICY } from '../../../src/ledger/protection/policy.ts';
-import { outsideModel } from '../../../src/data/protection/backup-targets.ts';
+import { lendingSchedules } from '../../../src/data/protection/backup-targets.ts';
 import { resetChoices } from '../../../src/data/protection/choices.ts';
 import { planBackups } from '../../../src/data/protection/plan-backups.ts';
 import { replacedSchedule } from '../../../src/data/protection/policy-notes.ts';
@@ -89,17 +89,18 @@ test('plans nothing while the host of the volume is off', () => {
   expect(scene.plan()).toEqual([]);
 });
 
-test('borrows no outside target that is unsealed or on a removed host', () => {
+test('keeps no borrowed target that is unsealed or on a removed host', () => {
   const scene = new Scene(2).settle();
   const { isInherited: _, ...own } = scene.schedules[0]!;
   const target = { type: 'directory', peer: scene.id(1), path: '/mnt/backups' } as const;
+  const borrowed = [{ ...scene.schedules[0]!, target }];
   const ids = [null, sealed('secret')].map((passphrase) => {
     scene.ledger.run({ type: 'backup.schedule', schedule: { ...own, id: '0000000a', target, passphrase } });
-    return outsideModel(scene.ledger.view, [])?.id;
+    return lendingSchedules(scene.ledger.view, borrowed)[0]?.id;
   });
   expect(ids).toEqual([undefined, '0000000a']);
   scene.ledger.run({ type: 'member.remove', peer: scene.id(1), force: true });
-  expect(outsideModel(scene.ledger.view, [])).toBeUndefined();
+  expect(lendingSchedules(scene.ledger.view, borrowed)).toEqual([]);
 });
 
 test("a reset leaves a user's running schedule and other apps alone", () => {

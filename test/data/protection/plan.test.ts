@@ -11,7 +11,8 @@ import { adoptCopies, declineBackups, resetChoices } from '../../../src/data/pro
 import { appId, cluster, sealed, sync, type TestPeer, WEB } from '../../ledger/builders.ts';
 import { dynoFact, wantedSlot } from '../../dynos/placement/builders.ts';
 import { app, Scene } from './scene.ts';
-import { policyNotes } from '../../../src/data/protection/policy-notes.ts';
+import { inheritedId } from '../../../src/data/protection/plan-backups.ts';
+import { borrowedTargetProblems } from '../../../src/monitoring/problems/checks/volumes.ts';
 import { authorOf } from '../../../src/data/protection/failover-rules.ts';
 
 const OWN: BackupSchedule = {
@@ -217,16 +218,25 @@ test("a user's schedule replaces the policy's once it works, and a cluster's res
   expect(scene.settle().schedules).toMatchObject([{ isInherited: true, target: { type: 'peer' } }]);
 });
 
-test('other data follows an outside schedule and its passphrase, until the cluster is backed up there', () => {
+test('a target gets no other data, but a borrowed schedule there goes on until it is ended', () => {
   const scene = new Scene(1, ['data', 'files']);
   const after = (schedule: BackupSchedule): BackupSchedule | undefined => {
     scene.ledger.run({ type: 'backup.schedule', schedule });
     return scene.settle().schedules.find(({ isInherited, target }) => isInherited && target.type === 's3');
   };
-  const before = after(OWN);
-  expect(before).toMatchObject({ subject: { name: 'files' }, passphrase: OWN.passphrase });
-  expect(before?.firstAt).toBe(scene.now + 3_600_000);
-  expect(policyNotes(scene.ledger.view, OWN).join()).toContain('outside=off');
+  expect(after(OWN)).toBeUndefined();
+  const place = {
+    subject: { ...OWN.subject, name: 'files' } as BackupSchedule['subject'],
+    target: OWN.target,
+  };
+  const old = { ...OWN, ...place, id: inheritedId(place), isInherited: true } as const;
+  expect(after(old)?.id).toBe(old.id);
+  expect([...borrowedTargetProblems(scene.ledger.view)][0]?.message).toMatch(`files of`);
+  expect(after({ ...old, isEnded: true })).toBeUndefined();
+  expect(scene.schedules).toContainEqual(
+    expect.objectContaining({ subject: place.subject, isInherited: true }),
+  );
+  const before = after(old);
   const renewed = after({ ...OWN, passphrase: sealed('second') });
   expect(renewed?.passphrase).toEqual(sealed('second'));
   expect(renewed?.repository).not.toBe(before?.repository);

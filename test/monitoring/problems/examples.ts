@@ -364,6 +364,7 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
   volume_lost: { app, volume, host, holder: 'birch' },
   restore_blocked: { app, name, why, hint: 'See `kith backups`' },
   backup_lacks_cluster: { target: 'ash:/mnt/usb', command, hasOther: false },
+  backup_target_borrowed: { target: 'ash:/mnt/usb', schedules: 'volume data of blog (3fa91c07)' },
   volume_no_copy: { app, volume, host, canCopy: true, isRehearsal: false },
   database_no_copy: { ...server, volume, databases: '"cache"', command, canCopy: false, isRehearsal: false },
   live_copy_failing: { app, volume, id, state: 'stale', hosts: ['birch'], why, isAhead: true },

@@ -18,6 +18,7 @@ import type { BackupRun, BackupSchedule } from '../../../ledger/backups/backup-t
 import { backupSubjectText, backupTargetText } from '../../../ledger/backups/describe-backup.ts';
 import { failedCheck } from '../../../ledger/backups/failed-backups.ts';
 import { keepsHistory } from '../../../ledger/wal-history/history-duties.ts';
+import { isBorrowed } from '../../../ledger/protection/opt-outs.ts';
 import { isRehearsal } from '../../../ledger/safeguards/standing.ts';
 import type { View } from '../../../ledger/view.ts';
 import { writerOf, mirrorOf } from '../../../ledger/volumes/holders.ts';
@@ -234,10 +235,19 @@ export function* backupProblems(
   for (const target of isRehearsal(view) ? [] : sparedTargets(view))
     yield problem('backups_spared', { target: backupTargetText(view, target) });
   yield* partialTargetProblems(view);
+  yield* borrowedTargetProblems(view);
   yield* proofProblems(view);
   for (const [id, { problem: why }] of view.histories)
     if (why !== null && keepsHistory(view, id))
       yield problem('history_incomplete', { app: view.apps.get(id)?.name ?? id, id, why });
+}
+
+export function* borrowedTargetProblems(view: View): Generator<Problem> {
+  const borrowed = activeBackupSchedules(view).filter(isBorrowed);
+  for (const [target, all] of Map.groupBy(borrowed, (each) => backupTargetText(view, each.target))) {
+    const schedules = all.map(({ id, subject }) => `${backupSubjectText(view, subject)} (${id})`);
+    yield problem('backup_target_borrowed', { target, schedules: schedules.join(', ') });
+  }
 }
 
 /** The command leaves out the volumes that the user already sends there, which would otherwise be stored twice. */

@@ -97,6 +97,14 @@ export const VOLUME_KINDS = {
       hint: `Add the apps, their settings and the keys with \`${command}\``,
     }),
   },
+  backup_target_borrowed: {
+    subject: 'cluster',
+    severity: 'warning',
+    describe: ({ target, schedules }: Given<'target' | 'schedules'>) => ({
+      what: `${target} also gets data that you did not name for it: ${schedules}`,
+      hint: 'End one with `kith backups:unschedule ID`, or all with `kith protection:set outside=off`. Their backups stay there until you delete them',
+    }),
+  },
   volume_no_copy: {
     subject: 'app',
     severity: 'warning',
