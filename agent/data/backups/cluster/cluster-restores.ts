@@ -123,7 +123,7 @@ export class ClusterRestores {
       this.#parts.setbacks.succeeded(WORK);
       const { localPeer } = this.#parts;
       const own = localPeer.peers().find(({ peer }) => peer === localPeer.self);
-      const { outboundNotes } = await import('../../../../src/data/backups/outbound-notes.ts');
+      const { outboundNotes } = await import('../../../../src/api/hosts/outbound-notes.ts');
       return [...notes, ...outboundNotes(localPeer.view(), own?.facts?.runtime)];
     } catch (error) {
       if (this.#parts.closing.aborted)

@@ -1,4 +1,4 @@
-import { liveApps } from '../../api/app.ts';
+import { liveApps } from '../app.ts';
 import type { PeerFacts } from '../../facts.ts';
 import { networkModeOf } from '../../ledger/containers/network-mode.ts';
 import { isRehearsal } from '../../ledger/safeguards/standing.ts';
