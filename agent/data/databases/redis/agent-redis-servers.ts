@@ -154,7 +154,7 @@ export class AgentRedisServers implements RedisServers {
     await this.#hostFor(addon, this.#sizeFor(addon)).catch((cause: unknown) => {
       if (!(cause instanceof PlatformError) || cause.code !== 'setup_failed') throw cause;
       throw new PlatformError(cause.code, `Each Redis add-on needs its own server. ${cause.message}`, {
-        hint: 'Fix that, for example by stopping an app or adding a host with `kith invite`, and try again. Apps that may share data can use one add-on with `kith addons:attach`',
+        hint: 'Fix that, for example by stopping an app or adding a host with `kith invite`, and try again. Apps that may share data can use one add-on with `kith addons:attach ADDON -a APP`',
         cause,
       });
     });
