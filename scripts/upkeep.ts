@@ -7,6 +7,7 @@ import { entryNames } from '../cli/lib/deploys/catalogue/entries.ts';
 import { checkAdvisories } from './upkeep/advisories.ts';
 import { checkDownloads, downloadAddresses } from './upkeep/downloads.ts';
 import type { Findings } from './upkeep/finding.ts';
+import { checkLibraries, pinnedLibraries } from './upkeep/libraries.ts';
 import { checkPrograms, MOST_USED } from './upkeep/programs.ts';
 import { checkTags, imagesOf } from './upkeep/tags.ts';
 
@@ -18,6 +19,7 @@ const [name = '', ...entries] = positionals;
 const { mirror = null } = values;
 const checks = new Map<string, () => Findings>([
   ['advisories', () => checkAdvisories()],
+  ['libraries', () => checkLibraries(pinnedLibraries())],
   ['tags', () => checkTags(imagesOf(entries.length > 0 ? entries : entryNames()), mirror)],
   ['downloads', () => checkDownloads(downloadAddresses())],
   ['programs', () => checkPrograms(entries.length > 0 ? entries : MOST_USED, mirror)],

@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        check: [advisories, tags, downloads, programs]
+        check: [advisories, libraries, tags, downloads, programs]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:

@@ -7,6 +7,7 @@ import { entryNames } from '../../cli/lib/deploys/catalogue/entries.ts';
 import { checkAdvisories } from '../../scripts/upkeep/advisories.ts';
 import { checkDownloads, downloadAddresses } from '../../scripts/upkeep/downloads.ts';
 import type { Findings } from '../../scripts/upkeep/finding.ts';
+import { checkLibraries, pinnedLibraries } from '../../scripts/upkeep/libraries.ts';
 import { MOST_USED } from '../../scripts/upkeep/programs.ts';
 import { checkTags, imagesOf } from '../../scripts/upkeep/tags.ts';
 import { startRegistry } from '../helpers/images.ts';
@@ -38,6 +39,27 @@ test('a download may redirect, but fails if it is gone or has become a page', as
   });
   const urls = ['gone', 'moved', 'parked'].map((path) => `${server.url}/${path}`);
   expect(await faultsOf(checkDownloads(urls))).toEqual(['status 404', null, 'it is a web page now']);
+});
+
+test('names a compatible later release of a library, and fails if the registry lacks the library', async () => {
+  const published: Record<string, string[]> = {
+    behind: ['8.0.3', '8.0.16', '9.0.0'],
+    newest: ['1.2.0', '2.0.0'],
+  };
+  using server = await serve(({ url = '' }, response) => {
+    const name = url.slice(1);
+    const all = published[name] ?? [];
+    const versions = Object.fromEntries(all.map((version) => [version, { name, version }]));
+    response.writeHead(all.length === 0 ? 404 : 200, { 'content-type': 'application/json' });
+    response.end(JSON.stringify({ name, versions, 'dist-tags': { latest: all.at(-1) } }));
+  });
+  const pins = { behind: '8.0.3', newest: '1.2.0', gone: '1.0.0' };
+  expect(await faultsOf(checkLibraries(pins, server.url))).toEqual([
+    '8.0.16 is out. Run: npm install -E -w scripts/libraries behind@8.0.16',
+    null,
+    expect.stringContaining('npm listed no releases'),
+  ]);
+  expect(pinnedLibraries()).toHaveProperty(['@libp2p/yamux']);
 });
 
 test('the programs to start are in the catalogue, and every image has a name', () => {
