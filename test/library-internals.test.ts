@@ -6,19 +6,17 @@ import { yamux } from '@libp2p/yamux';
 import { expect, test, vi } from 'vitest';
 import { AcmeError, withAcme } from '../agent/network/lib/certificates/acme-transport.ts';
 import { noteSpentBuffers } from '../agent/lib/processes/spent-buffers.ts';
-import { grantedBytesOf, lazyYamux } from '../agent/hosts/mesh/lazy-windows.ts';
-import { NARROW_WINDOW_BYTES, WIDE_WINDOW_BYTES } from '../agent/hosts/mesh/stream-window.ts';
 import { eventually } from './helpers/eventually.ts';
 
 test.for([
   [
-    '@libp2p/yamux',
-    '8.0.3',
-    'agent/hosts/mesh/lazy-windows.ts: `_newStream`, `sendWindowUpdate`, the window fields, `maxMessageSize`, and the numbers of `StreamState`',
+    '@libp2p/utils',
+    '7.4.9',
+    'agent/hosts/mesh/allowances.ts: all data passes the `onData` and `send` of a stream, and all inbound streams pass `onRemoteStream`',
   ],
   [
     '@libp2p/circuit-relay-v2',
-    '4.2.13',
+    '4.2.22',
     'agent/hosts/mesh/circuit.ts: `reservationStore.hasReservation`, and the fields of a reservation',
   ],
   [
@@ -39,11 +37,11 @@ test.for([
 });
 
 /** Sends 32 messages, twice the window in total. Returns how many frames the receiver sent back. */
-async function framesBack(create: typeof yamux) {
+async function framesBack() {
   const [near, far] = multiaddrConnectionPair();
   const sent = vi.spyOn(far, 'send');
   const [sender, receiver] = [near, far].map((end) =>
-    create({ enableKeepAlive: false })().createStreamMuxer(end),
+    yamux({ enableKeepAlive: false })().createStreamMuxer(end),
   );
   let bytes = 0;
   receiver!.addEventListener('stream', ({ detail }) =>
@@ -59,42 +57,8 @@ async function framesBack(create: typeof yamux) {
   return frames;
 }
 
-test('yamux returns its window in halves', async () => {
-  expect(await framesBack(lazyYamux)).toBeLessThan(10);
-  expect(await framesBack(yamux), 'yamux batches updates itself now: remove lazy-windows.ts').toBeGreaterThan(
-    10,
-  );
-});
-
-test('yamux widens the window of a fast stream, and narrows it when the stream slows down', async () => {
-  const clock = { now: 0 };
-  using _ = vi.spyOn(performance, 'now').mockImplementation(() => clock.now);
-  const [near, far] = multiaddrConnectionPair();
-  const [sender, receiver] = [near, far].map((end) =>
-    lazyYamux({ enableKeepAlive: false })().createStreamMuxer(end),
-  );
-  let missing = 0;
-  let arrived = Promise.withResolvers<void>();
-  receiver!.addEventListener('stream', ({ detail }) =>
-    detail.addEventListener('message', ({ data }) => {
-      missing -= data.byteLength;
-      if (missing === 0) arrived.resolve();
-    }),
-  );
-  const stream = await sender!.createStream();
-  const grantedAfter4MiB = async (stepMs: number) => {
-    for (let count = 0; count < 64; count += 1) {
-      [missing, arrived] = [65_536, Promise.withResolvers<void>()];
-      clock.now += stepMs;
-      stream.send(new Uint8Array(missing));
-      await arrived.promise;
-    }
-    return grantedBytesOf(stream);
-  };
-  expect(await grantedAfter4MiB(50)).toBeLessThanOrEqual(NARROW_WINDOW_BYTES);
-  expect(await grantedAfter4MiB(1)).toBeGreaterThan(WIDE_WINDOW_BYTES / 2);
-  expect(await grantedAfter4MiB(50)).toBeLessThanOrEqual(NARROW_WINDOW_BYTES);
-  near.abort(new Error('The test is over'));
+test('yamux returns its window in halves, so a small message costs no frame back', async () => {
+  expect(await framesBack()).toBeLessThan(10);
 });
 
 test('V8 collects only its young generation for spent buffers', () => {

@@ -76,7 +76,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'heroku-cli/{access,clients,kith-heroku}',
     'hosts/mesh/{channels,gossip}',
     'package/{package,prepare,upkeep}',
-    'security/{join,secrets}',
+    'security/{join,secrets,strangers}',
     'sim/{cycling,large/*,more-seeds}',
   ],
   deploys: [

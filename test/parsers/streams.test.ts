@@ -66,6 +66,17 @@ test("the first line of a peer's request leaves the following bytes unread", asy
   );
 });
 
+test('a first line may arrive byte by byte', async () => {
+  const text = 'abc'.repeat(100);
+  const channel = new PassThrough();
+  const head = readHead(channel, 200_000);
+  for (const byte of Buffer.from(`${JSON.stringify(text)}\n`)) {
+    channel.write(Buffer.of(byte));
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  expect(await head).toBe(text);
+});
+
 test("a live copy's messages survive any chunking, and garbage closes its channel", async () => {
   await fc.assert(
     fc.asyncProperty(payloads, cuts, bytes, async (sent, places, garbage) => {

@@ -3,8 +3,6 @@ import { asError } from '../../../src/errors.ts';
 import type { LinkPace, Piece } from '../../../src/lib/limits/link-pace.ts';
 import { abortQuietly } from './abort.ts';
 import { DATA_BYTES_MAX, FRAME, FrameReader, HEADER_BYTES, writeHeader } from './frames.ts';
-import { grantedBytesOf } from './lazy-windows.ts';
-import { NARROW_WINDOW_BYTES } from './stream-window.ts';
 
 export type FlowHandlers = {
   /** Receives data in order. Call `consumed` to return the credit once the bytes are no longer buffered. */
@@ -19,9 +17,6 @@ export type FlowHandlers = {
 type Queued = { readonly chunk: Uint8Array; readonly done: (() => void) | undefined };
 
 const CLOSE_MS = 10_000;
-const FRAME_BYTES_MAX = HEADER_BYTES + DATA_BYTES_MAX;
-/** The data in one message of a fast stream. */
-const BATCH_BYTES_MAX = 4 * DATA_BYTES_MAX;
 
 /**
  * A byte stream with reliable backpressure on top of a libp2p stream. libp2p's `for await` buffers without limit.
@@ -150,21 +145,18 @@ export class Flow {
       // Each flow may have one piece under way, so a small round never waits for another flow's bulk data.
       if (this.#pace?.hasRoom === false && this.#pieces.length > 0) break;
       // yamux delivers only whole messages, so on a slow link a large one would look like silence.
-      const isFast = grantedBytesOf(this.#stream) > NARROW_WINDOW_BYTES;
       const bytes = Math.min(
         this.#queuedBytes,
         this.#credit,
         this.#pace?.pieceBytes ?? Infinity,
-        isFast ? BATCH_BYTES_MAX : DATA_BYTES_MAX,
+        DATA_BYTES_MAX,
       );
       const hasPing = this.#pace !== null && this.#countTowardsPiece(this.#pace, bytes);
-      const framedBytes = Math.ceil(bytes / DATA_BYTES_MAX) * HEADER_BYTES + bytes;
+      const framedBytes = HEADER_BYTES + bytes;
       const message = Buffer.allocUnsafe(framedBytes + (hasPing ? HEADER_BYTES : 0));
       if (hasPing) writeHeader(message.subarray(framedBytes), FRAME.ping, 0);
-      const frames = message.subarray(0, framedBytes);
       const done: (() => void)[] = [];
-      for (let at = 0; at < frames.length; at += FRAME_BYTES_MAX)
-        this.#fill(frames.subarray(at, at + FRAME_BYTES_MAX), done);
+      this.#fill(message.subarray(0, framedBytes), done);
       this.#credit -= bytes;
       if (!this.#sendRaw(message)) return;
       for (const callback of done) callback();

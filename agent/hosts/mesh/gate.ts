@@ -61,10 +61,14 @@ export class Gate {
   connectionGater(): ConnectionGater {
     const isForeign = (peer: { toString(): string }): boolean =>
       !this.isMember(peer.toString()) && this.#joinTargets.get(peer.toString()) === 0;
+    const isOneTooMany = (peer: { toString(): string }): boolean =>
+      isForeign(peer) && this.#strangers.size >= STRANGERS_MAX;
     return {
       denyDialPeer: isForeign,
       denyOutboundEncryptedConnection: isForeign,
-      denyInboundEncryptedConnection: (peer) => isForeign(peer) && this.#strangers.size >= STRANGERS_MAX,
+      denyInboundEncryptedConnection: isOneTooMany,
+      // Many can pass the first check and then wait, because they count only once they have chosen a muxer.
+      denyInboundUpgradedConnection: isOneTooMany,
       // Members need no reservation (see circuit.ts), and strangers are never relayed.
       denyInboundRelayReservation: () => true,
       denyOutboundRelayedConnection: (from, to) =>

@@ -2,9 +2,11 @@ import type { CircuitRelayService } from '@libp2p/circuit-relay-v2';
 import type { Libp2p } from '@libp2p/interface';
 import type { GossipSub } from '@libp2p/gossipsub';
 import { identify, type Identify } from '@libp2p/identify';
+import { yamux } from '@libp2p/yamux';
 import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p } from 'libp2p';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
+import { Allowances } from './allowances.ts';
 import type { Circuit } from './circuit.ts';
 import { PATIENCE } from './dialer.ts';
 import type { Discovery } from './discovery.ts';
@@ -12,7 +14,6 @@ import type { Gate } from './gate.ts';
 import { tunedGossipsub } from './gossip-tuning.ts';
 import type { Identity } from './identity.ts';
 import { lazyNoise } from './lazy-noise.ts';
-import { lazyYamux } from './lazy-windows.ts';
 import { STREAMS_MAX } from './protocols.ts';
 import { SILENT_LOGGER } from './silent-logger.ts';
 import { tcpTransport } from './tcp-transport.ts';
@@ -39,6 +40,12 @@ export type Libp2pNodeOptions = {
  */
 const IDENTIFY_MS = 15_000;
 
+/**
+ * yamux's initial window, and so its largest frame. All streams share one TCP connection, so a probe may wait behind this
+ * much of each. yamux never narrows a window that it has widened.
+ */
+const WINDOW_BYTES = 256 * 1024;
+
 /** Starts libp2p, overriding the defaults that do not suit Kith. */
 export async function startLibp2pNode({
   identity,
@@ -49,6 +56,13 @@ export async function startLibp2pNode({
   discovery,
 }: Libp2pNodeOptions): Promise<Libp2pNode> {
   const tls = await nativeTls(identity);
+  const allowances = new Allowances(gate);
+  const muxer = yamux({
+    enableKeepAlive: false,
+    maxInboundStreams: STREAMS_MAX,
+    maxOutboundStreams: STREAMS_MAX,
+    streamOptions: { maxStreamWindowSize: WINDOW_BYTES },
+  });
   try {
     return await createLibp2p({
       privateKey: identity.privateKey,
@@ -67,15 +81,18 @@ export async function startLibp2pNode({
       ],
       connectionMonitor: { enabled: false },
       // TLS uses Node's OpenSSL. Noise is the fallback for peers built without it.
-      connectionEncrypters: [tls, lazyNoise],
-      streamMuxers: [
-        lazyYamux({
-          enableKeepAlive: false,
-          maxInboundStreams: STREAMS_MAX,
-          maxOutboundStreams: STREAMS_MAX,
-        }),
+      connectionEncrypters: [
+        (components) => allowances.guardEncrypter(tls(components)),
+        (components) => allowances.guardEncrypter(lazyNoise(components)),
       ],
-      connectionGater: gate.connectionGater(),
+      streamMuxers: [() => allowances.guardMuxer(muxer())],
+      connectionGater: {
+        ...gate.connectionGater(),
+        denyInboundConnection: (connection) => {
+          allowances.open(connection);
+          return false;
+        },
+      },
       connectionManager: {
         maxConnections: 1024,
         // Per IP per second (default 5). Many peers may share a NAT and all reconnect after a power cut.

@@ -368,8 +368,15 @@ class Libp2pMesh implements Mesh {
   }
 
   #onConnection(connection: Connection): void {
-    if (this.#gate.admitConnection(connection)) return;
-    this.#links.adoptConnection(connection);
+    if (this.#gate.admitConnection(connection))
+      connection.addEventListener('close', () => this.#forget(connection));
+    else this.#links.adoptConnection(connection);
+  }
+
+  /** libp2p keeps a record of each peer that has opened a stream, and a stranger can make up any number of ids. */
+  #forget({ remotePeer }: Connection): void {
+    if (this.#gate.isMember(remotePeer.toString())) return;
+    this.#tasks.run('forget a stranger', () => this.#libp2p.peerStore.delete(remotePeer));
   }
 
   #onDiscovered({ id, multiaddrs }: PeerInfo): void {

@@ -7,11 +7,15 @@ import type { StandingHandler } from '../../../src/interfaces/mesh.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { abortQuietly } from './abort.ts';
 import { Channel } from './channel.ts';
+import { countCborItems } from './count-cbor-items.ts';
 import { PROTOCOL } from './protocols.ts';
 import { readAll } from './read-all.ts';
 
 /** Enough for the membership ops of a cluster that has had thousands of hosts. */
 const BYTES_MAX = 2 * 1024 * 1024;
+const OPS_MAX = 4_096;
+/** In all ops together. A membership op has about 40. */
+const ITEMS_MAX = 40 * OPS_MAX;
 const ANSWER_MS = 10_000;
 
 const proofShape = z.object({ ops: z.array(z.instanceof(Uint8Array)) });
@@ -85,10 +89,20 @@ export class Standing {
       () => channel.destroy(new Error('The membership check timed out')),
       ANSWER_MS,
     ).unref();
-    await speak(channel);
+    try {
+      await speak(channel);
+    } catch (error) {
+      channel.destroy();
+      throw error;
+    }
   }
 }
 
 async function readProof(channel: Channel): Promise<readonly Uint8Array[]> {
-  return proofShape.parse(cbor.decode(await readAll(channel, BYTES_MAX))).ops;
+  const bytes = await readAll(channel, BYTES_MAX);
+  if (countCborItems(bytes) > OPS_MAX) throw new Error('The membership check has too many ops');
+  const { ops } = proofShape.parse(cbor.decode(bytes));
+  if (ops.reduce((sum, op) => sum + countCborItems(op), 0) > ITEMS_MAX)
+    throw new Error('The ops of the membership check have too many fields');
+  return ops;
 }

@@ -3,6 +3,8 @@ import { parseJsonLine } from '../processes/json-lines.ts';
 
 /** Anything larger belongs in the bytes that follow the line. */
 const HEAD_BYTES_MAX = 1024 * 1024;
+/** Each chunk takes a few hundred bytes of memory, even if it holds only one. */
+const CHUNKS_MAX = 64;
 
 /** Reads one line of JSON and leaves the rest in the channel. Rejects if the channel ends or is too slow. */
 export async function readHead(
@@ -18,6 +20,7 @@ export async function readHead(
     for (let chunk: Buffer | null = channel.read(); chunk !== null; chunk = channel.read()) {
       const end = chunk.indexOf(10);
       chunks.push(end === -1 ? chunk : chunk.subarray(0, end));
+      if (chunks.length > CHUNKS_MAX) chunks.push(Buffer.concat(chunks.splice(0)));
       bytes += chunk.length;
       if (end === -1 && bytes <= bytesMax) continue;
       // Stop reading now: more data may arrive before `finally` runs.
