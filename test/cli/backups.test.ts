@@ -32,7 +32,7 @@ test('git ignores an export from its start, and a default file in any folder of 
   await folder.finish();
   const cwd = join(dir.path, '[id] *');
   mkdirSync(cwd);
-  await hideFromGit(fakeWorld({ cwd, env: { PATH: process.env.PATH } }), 'db.dump');
+  await hideFromGit(fakeWorld({ cwd, env: { PATH: process.env['PATH'] ?? '' } }), 'db.dump');
   for (const name of ['db.dump', 'db.dump.1f.partial', '../db.dump']) writeFileSync(join(cwd, name), '');
   expect(untracked(dir.path)).toBe('db.dump\n');
 });

@@ -78,7 +78,8 @@ function* fileSettings(view: View, app: App): Generator<Setting> {
 
 function* networkSettings(view: View, app: App): Generator<Setting> {
   for (const [key, { number }] of app.ports) yield { kind: 'port', key, value: number };
-  for (const [key, { since: _since, hosts: _hosts, ...value }] of app.published) yield { kind: 'published', key, value };
+  for (const [key, { since: _since, hosts: _hosts, ...value }] of app.published)
+    yield { kind: 'published', key, value };
   // A site has no pipelines.
   const rules = new Map([...app.routing, ...standInRules(app, inheritedBy(view, app))]);
   for (const [key, value] of rules) yield { kind: 'rule', key, value };
