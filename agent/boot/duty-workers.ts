@@ -5,15 +5,11 @@ import { AddonWorker } from '../data/addons/addon-worker.ts';
 import { LastDumps } from '../data/addons/last-dumps.ts';
 import { AutoCertificates } from '../network/certificates/auto-certificates.ts';
 import { replaceAuthorities } from '../api/replace-ca.ts';
-import { replaceAccount } from '../network/certificates/replace-account.ts';
-import { keepWildcard } from '../network/certificates/wildcard-worker.ts';
 import { tagFollower } from '../deploys/images/follow-tag.ts';
 import { watchUpdate } from '../deploys/updates/watch-update.ts';
 import { prepareReplacing } from '../hosts/lib/after-theft.ts';
 import { LogDrains } from '../monitoring/log-drains/log-drains.ts';
 import { keepDuties, type DutyWorkers } from '../peer/duties.ts';
-import { leadRollout } from '../sites/rollouts/lead-rollout.ts';
-import { takeUpgrades } from '../sites/rollouts/take-upgrades.ts';
 import { carryPromotion } from '../deploys/pipelines/promote.ts';
 import { setUp } from '../deploys/pipelines/set-up.ts';
 import { watchReviewApp } from '../deploys/pipelines/watch-review-app.ts';
@@ -22,7 +18,6 @@ import { openFollower } from '../deploys/repositories/open-follower.ts';
 import type { AllServices } from './user-services.ts';
 import { judgeLaunch } from '../deploys/release-phase/judge-launch.ts';
 import { addressHere } from '../data/databases/address-here.ts';
-import { replacePasswords } from '../data/databases/passwords/replace-passwords.ts';
 import { renewLinkKey } from '../sites/lib/link-keys.ts';
 import { shareFrontPages } from '../dynos/health/front-page.ts';
 import { VisitorWatch } from '../deploys/release-phase/visitor-watch.ts';
@@ -47,17 +42,32 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
     backup: (duty, signal) => agent.backups.work(duty, signal),
     proof: (duty, signal) => agent.backups.work(duty, signal),
     authority: () => replaceAuthorities(agent.localPeer),
-    account: (_, signal) => replaceAccount(loggingAs('certificates'), signal),
+    account: async (_, signal) =>
+      (await import('../network/certificates/replace-account.ts')).replaceAccount(
+        loggingAs('certificates'),
+        signal,
+      ),
     certificate: (duty, signal) => certificates.work(duty, signal),
-    wildcard: (duty, signal) => keepWildcard(loggingAs('certificates'), duty, signal),
+    wildcard: async (duty, signal) =>
+      (await import('../network/certificates/wildcard-worker.ts')).keepWildcard(
+        loggingAs('certificates'),
+        duty,
+        signal,
+      ),
     drain: (duty, signal) => logDrains.work(duty, signal),
     history: (duty, signal) => agent.histories.work(duty, signal),
-    passwords: (duty, signal) =>
-      replacePasswords({ ...agent, here: addressHere(agent.runtime.internalHost) }, duty, signal),
-    rollout: (duty, signal) => leadRollout(loggingAs('rollouts'), duty, signal),
+    passwords: async (duty, signal) =>
+      (await import('../data/databases/passwords/replace-passwords.ts')).replacePasswords(
+        { ...agent, here: addressHere(agent.runtime.internalHost) },
+        duty,
+        signal,
+      ),
+    rollout: async (duty, signal) =>
+      (await import('../sites/rollouts/lead-rollout.ts')).leadRollout(loggingAs('rollouts'), duty, signal),
     'site-stack': async (duty, signal) =>
       (await import('../sites/rollouts/take-stacks.ts')).takeStacks(agent, duty, signal),
-    'site-upgrade': (duty, signal) => takeUpgrades(agent, duty, signal),
+    'site-upgrade': async (duty, signal) =>
+      (await import('../sites/rollouts/take-upgrades.ts')).takeUpgrades(agent, duty, signal),
     'upgrade-steps': async ({ key }, signal) =>
       key === FAILED_STEPS
         ? (await import('../hosts/upgrades/steps/watch-failures.ts')).watchFailures(agent, signal)
