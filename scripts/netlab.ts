@@ -39,7 +39,7 @@ import { playYear } from './netlab/year/play.ts';
  * The `homelab` rounds require Docker with the stack, and the programs that `netlab/homelab/programs` names.
  * The round `pis` requires Debian 12 on x64 with Docker, BusyBox, zstd and qemu-user-static.
  * The `sites` rounds require Python, curl, PostgreSQL and restic. The round `patches` requires Docker, BusyBox, curl,
- * mmdebstrap, Python and zstd.
+ * mmdebstrap, Python and zstd. The round `strangers` requires Docker with the stack, BusyBox, curl, Python and zstd.
  *
  * `npm run netlab -- mixed --seed S --minutes M` mixes faults of disks, power and network under writers to PostgreSQL,
  * Redis and a volume. `npm run netlab -- mixed full:pg-primary hang:address+cable:volume-copy` plays the named rounds.
@@ -113,7 +113,7 @@ if (values.list) {
   process.exitCode = 2;
 } else if (unknown.length > 0) {
   process.stderr.write(
-    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}, pg, redis, files, homelab, pis, sites, patches, library, mixed, year, year-busy, year-docker. See --list\n`,
+    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}, pg, redis, files, homelab, pis, sites, patches, strangers, library, mixed, year, year-busy, year-docker. See --list\n`,
   );
   process.exitCode = 2;
 } else if (badCount !== undefined) {

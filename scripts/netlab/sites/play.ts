@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { seconds } from '../databases/verdict.ts';
 import { openFirm, PATCH_STEPS } from '../patches/patches.ts';
 import { print, type PlayOptions } from '../share-rounds.ts';
+import { openStrangers, STRANGER_STEPS } from '../strangers/strangers.ts';
 import { CHAIN_STEPS, openChain } from './chain.ts';
 import { HOME_STEPS, openHome } from './home.ts';
 import { MONTH_STEPS, openMonth } from './month.ts';
@@ -39,6 +40,12 @@ export const SITES_ROUNDS: readonly Entry[] = [
     hosts: 4,
     round: { about: "ten weeks of apt's patches reach apps, databases and a shop, and fill no disk" },
     play: (options) => playSteps('patches', openFirm, PATCH_STEPS, options),
+  },
+  {
+    name: 'strangers',
+    hosts: 3,
+    round: { about: 'a rented server joins a home, and strangers reach only what its owner has published' },
+    play: (options) => playSteps('strangers', openStrangers, STRANGER_STEPS, options),
   },
 ];
 
