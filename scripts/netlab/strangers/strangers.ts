@@ -1,7 +1,8 @@
-/* A home with two hosts, a rented server that joins it, and two strangers. No host has a setting that the installer did not choose. */
+/* A home with two hosts, a rented server that joins it, and two strangers. The installer chooses the hosts' settings. */
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { savedSettings, settingsFile } from '../../../cli/lib/hosts/service/settings.ts';
 import type { DynoResource } from '../../../src/api/dynos/dyno.ts';
 import { inNetwork } from '../../lib/agent-process.ts';
 import { builtLauncher } from '../../lib/built-kith.ts';
@@ -77,6 +78,7 @@ export const STRANGER_STEPS: Steps<Cast> = {
   'the owner signs in, sets a config var, pushes and uses the database from a laptop': work,
   'the laptop reaches the private names and ports, and the preview asks for its login': visitAtHome,
   'strangers reach only what the owner has published': visitAsStrangers,
+  'a server with the settings of an earlier installer adds only its API': forgetSettings,
   'no link has carried a secret in plain text': searchCaptures,
 };
 
@@ -167,6 +169,10 @@ async function publish(cast: Cast): Promise<void> {
   await nas.kith('ports:publish', 'web', `${PORT}:4400`, '-a', 'files-store');
   // A private app's container then runs next to the neighbour.
   await nas.kith('ps:scale', 'web=3', ...STOCK);
+  await waitForDyno(cast);
+}
+
+async function waitForDyno({ nas, server }: Cast): Promise<void> {
   await soon('a dyno on the server', async () => {
     const dynos = await nas.api<readonly DynoResource[]>('GET', '/apps/stock/dynos');
     assert.ok(dynos.some(({ peer, state }) => peer.name === server.name && state === 'up'));
@@ -227,7 +233,7 @@ async function visitAtHome(cast: Cast): Promise<void> {
   mustBeNone(wanted.filter((line) => !reached.includes(line)).map((line) => `The laptop misses ${line}`));
 }
 
-async function visitAsStrangers(cast: Cast): Promise<string> {
+async function visitAsStrangers(cast: Cast, skippedPort?: number): Promise<string> {
   const [own, docker] = [Object.values(SERVER), await dockerAddresses(cast.server)];
   const strangers = {
     'The neighbour': { namespace: cast.neighbour, server: own, others: docker },
@@ -243,7 +249,7 @@ async function visitAsStrangers(cast: Cast): Promise<string> {
   const atServer = [...siteAt(80, 443, 8_001), ...MESH, `${PORT} tcp`];
   const [problems, listed]: [string[], string[]] = [[], []];
   for (const [who, { namespace, server, others }] of Object.entries(strangers)) {
-    const reached = await visit(cast, namespace, [HOME_ROUTER, ...server, ...others]);
+    const reached = await visit(cast, namespace, [HOME_ROUTER, ...server, ...others], skippedPort);
     const wanted = [
       ...atHome.map((line) => `${HOME_ROUTER} ${line}`),
       ...server.flatMap((address) => atServer.map((line) => `${address} ${line}`)),
@@ -257,6 +263,18 @@ async function visitAsStrangers(cast: Cast): Promise<string> {
   }
   mustBeNone(problems);
   return listed.join('\n');
+}
+
+/** Such a server's API stays public, because an admin may come in that way. */
+async function forgetSettings(cast: Cast): Promise<void> {
+  const { nas, pi, server } = cast;
+  const { home: _home, 'public-api': _api, ...others } = savedSettings(server.dir);
+  await server.endAgent('SIGTERM');
+  writeFileSync(settingsFile(server.dir), JSON.stringify(others));
+  await server.boot();
+  await allAlive([nas, pi, server]);
+  await waitForDyno(cast);
+  await visitAsStrangers(cast, 5_001);
 }
 
 async function searchCaptures({ server, laptop, captures, secrets }: Cast): Promise<string> {
@@ -277,6 +295,7 @@ async function visit(
   { nas, pi, server }: Cast,
   namespace: string,
   addresses: readonly string[],
+  skippedPort?: number,
 ): Promise<readonly string[]> {
   const list = 'ss -Hlntu; nft --stateless list ruleset; iptables-save; ip6tables-save';
   const lists = await Promise.all([nas, pi, server].map(({ network }) => runIn(network, 'sh', '-ec', list)));
@@ -288,7 +307,7 @@ async function visit(
   );
   // The project's ports count even if they are closed, and so do its container's.
   const ports = [...numbers.union(new Set([4_400, 4_401, 4_402, 4_403, 5_300]))].filter(
-    (port) => port < 65_536,
+    (port) => port < 65_536 && port !== skippedPort,
   );
   const tour: Tour = { addresses, ports, pages: PAGES };
   const [command, ...front] = inNetwork(namespace, process.execPath);
