@@ -44,7 +44,7 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/data/volumes/unkept/fill-volume.ts': 'await moveDurably',
     'agent/data/volumes/volume-sizes.ts': 'await replaceFile',
     'cli/lib/data/databases/psql-files.ts': 'replaceFile',
-    'cli/lib/heroku/preload-env.ts': 'replaceFileSync',
+    'cli/lib/heroku/preload-env.ts': 'replaceFileSync; replaceFileSync',
     'agent/data/backups/host-folders/add-files.ts':
       'folder.sync; folder.sync; folder.sync; folder.sync; await file.sync; folder.sync; folder.sync',
     'agent/data/backups/host-folders/folder-backups.ts': 'await resticWorkspace.note',

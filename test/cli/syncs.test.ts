@@ -19,6 +19,7 @@ test('an export is on the disk before it gets its name, with the files that git 
   ]);
   writeFileSync(folder.path('source'), 'code');
   expect(await disk.steps(() => folder.finish())).toEqual([
+    'sync out.partial-*/.gitignore',
     'sync out.partial-*/source',
     'sync out.partial-*/data/dump',
     'sync out.partial-*',

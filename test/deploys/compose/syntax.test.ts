@@ -24,7 +24,7 @@ test.each(['!!merge <<', '!!merge "<<"'])('merges at the key %s', async (key) =>
 test.each([
   ['httpPort', 'Did you mean http_port?'],
   ['timeout', 'Did you mean boot_timeout?'],
-  ['colour', 'Available keys: app, '],
+  ['colour', 'Available keys: allow, app, '],
 ])('warns of x-kith.%s', async (key, text) => {
   const { notes } = await plan(one({ 'x-kith': { [key]: 1 } }));
   expect(notes).toMatchObject([{ text: expect.stringContaining(text), blocks: false }]);
