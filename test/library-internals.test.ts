@@ -4,6 +4,8 @@ import { GCProfiler } from 'node:v8';
 import { multiaddrConnectionPair } from '@libp2p/utils';
 import { yamux } from '@libp2p/yamux';
 import { expect, test, vi } from 'vitest';
+import { Flow } from '../agent/hosts/mesh/flow.ts';
+import { NARROW_WINDOW_BYTES, WIDE_WINDOW_BYTES } from '../agent/hosts/mesh/stream-window.ts';
 import { AcmeError, withAcme } from '../agent/network/lib/certificates/acme-transport.ts';
 import { noteSpentBuffers } from '../agent/lib/processes/spent-buffers.ts';
 import { eventually } from './helpers/eventually.ts';
@@ -59,6 +61,35 @@ async function framesBack() {
 
 test('yamux returns its window in halves, so a small message costs no frame back', async () => {
   expect(await framesBack()).toBeLessThan(10);
+});
+
+test('yamux widens the window of a flow only while the flow is fast', async () => {
+  const clock = { now: 0 };
+  using _ = vi.spyOn(performance, 'now').mockImplementation(() => clock.now);
+  // To yamux, all data then seems to arrive in one burst.
+  using _date = vi.spyOn(Date, 'now').mockReturnValue(0);
+  const [near, far] = multiaddrConnectionPair({ delay: 0 });
+  const [sender, receiver] = [near, far].map((end) =>
+    yamux({ streamOptions: { maxStreamWindowSize: WIDE_WINDOW_BYTES } })().createStreamMuxer(end),
+  );
+  let arrived = Promise.withResolvers<void>();
+  const handlers = { onData: () => arrived.resolve(), onNote() {}, onEnd() {}, onClose() {} };
+  receiver!.addEventListener('stream', ({ detail }) => new Flow(detail, Infinity, handlers));
+  const stream = await sender!.createStream();
+  const flow = new Flow(stream, Infinity, handlers);
+  const grantedAfter4MiB = async (stepMs: number) => {
+    for (let count = 0; count < 128; count += 1) {
+      arrived = Promise.withResolvers();
+      clock.now += stepMs;
+      flow.write(new Uint8Array(32_768));
+      await arrived.promise;
+    }
+    return Reflect.get(stream, 'maxMessageSize');
+  };
+  expect(await grantedAfter4MiB(25)).toBeLessThanOrEqual(NARROW_WINDOW_BYTES);
+  expect(await grantedAfter4MiB(1)).toBeGreaterThan(WIDE_WINDOW_BYTES / 2);
+  expect(await grantedAfter4MiB(25)).toBeLessThanOrEqual(NARROW_WINDOW_BYTES);
+  near.abort(new Error('The test is over'));
 });
 
 test('V8 collects only its young generation for spent buffers', () => {

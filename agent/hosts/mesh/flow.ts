@@ -3,6 +3,7 @@ import { asError } from '../../../src/errors.ts';
 import type { LinkPace, Piece } from '../../../src/lib/limits/link-pace.ts';
 import { abortQuietly } from './abort.ts';
 import { DATA_BYTES_MAX, FRAME, FrameReader, HEADER_BYTES, writeHeader } from './frames.ts';
+import { StreamWindow } from './stream-window.ts';
 
 export type FlowHandlers = {
   /** Receives data in order. Call `consumed` to return the credit once the bytes are no longer buffered. */
@@ -32,6 +33,7 @@ export class Flow {
   readonly #handlers: FlowHandlers;
   readonly #windowBytes: number;
   readonly #reader: FrameReader;
+  readonly #streamWindow = new StreamWindow();
   #queue: Queued[] = [];
   /**
    * Index of the next chunk to send, and how many of its bytes are sent. Avoids `shift`, which is slow on a long queue.
@@ -239,6 +241,8 @@ export class Flow {
     this.#allowance -= chunk.length;
     if (this.#allowance < 0 || this.#remoteEnded)
       throw new Error('The other side sent data beyond its credit or after ending');
+    // yamux keeps its window within this limit. The buffer itself stays empty, because the stream is never paused.
+    this.#stream.maxReadBufferLength = this.#streamWindow.next(chunk.length, this.receivedAt);
     this.#handlers.onData(chunk);
   }
 

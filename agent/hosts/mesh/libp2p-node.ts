@@ -16,6 +16,7 @@ import type { Identity } from './identity.ts';
 import { lazyNoise } from './lazy-noise.ts';
 import { STREAMS_MAX } from './protocols.ts';
 import { SILENT_LOGGER } from './silent-logger.ts';
+import { WIDE_WINDOW_BYTES } from './stream-window.ts';
 import { tcpTransport } from './tcp-transport.ts';
 import { nativeTls } from './tls.ts';
 
@@ -40,11 +41,8 @@ export type Libp2pNodeOptions = {
  */
 const IDENTIFY_MS = 15_000;
 
-/**
- * yamux's initial window, and so its largest frame. All streams share one TCP connection, so a probe may wait behind this
- * much of each. yamux never narrows a window that it has widened.
- */
-const WINDOW_BYTES = 256 * 1024;
+/** yamux widens no window until a ping has measured the round trip. It sends the first one at once. */
+const ROUND_TRIP_EVERY_MS = 3_600_000;
 
 /** Starts libp2p, overriding the defaults that do not suit Kith. */
 export async function startLibp2pNode({
@@ -58,10 +56,10 @@ export async function startLibp2pNode({
   const tls = await nativeTls(identity);
   const allowances = new Allowances(gate);
   const muxer = yamux({
-    enableKeepAlive: false,
+    keepAliveInterval: ROUND_TRIP_EVERY_MS,
     maxInboundStreams: STREAMS_MAX,
     maxOutboundStreams: STREAMS_MAX,
-    streamOptions: { maxStreamWindowSize: WINDOW_BYTES },
+    streamOptions: { maxStreamWindowSize: WIDE_WINDOW_BYTES },
   });
   try {
     return await createLibp2p({
