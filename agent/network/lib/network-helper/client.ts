@@ -3,8 +3,8 @@ import { type Socket } from 'node:net';
 import { extname, join } from 'node:path';
 import { messageOf, PlatformError } from '../../../../src/errors.ts';
 import { NETWORK_HELPER_SOCKET } from '../../../../src/lib/settings/network-helper.ts';
-import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
 import { accepts } from '../../../lib/processes/accepts.ts';
+import { mayChangeNetwork } from '../../../lib/processes/capabilities.ts';
 import { onJsonLines, sendJson } from '../../../lib/processes/json-lines.ts';
 import { ensureSideProcess } from '../../../lib/processes/side-process.ts';
 import { tryConnect } from '../../../lib/processes/try-connect.ts';
@@ -13,8 +13,6 @@ import type { HelperMessage, RequestBody, RequestName, Results } from './request
 const MAIN = join(import.meta.dirname, '..', '..', 'network-helper', `main${extname(import.meta.filename)}`);
 /** Includes the helper's start on a small, busy host. */
 const ANSWER_MS = 20_000;
-/** See capabilities(7). */
-const CAP_NET_ADMIN = 1n << 12n;
 
 export type HelperProblem = 'no-helper' | 'old-helper' | 'helper-failed';
 
@@ -65,10 +63,9 @@ export class NetworkHelper implements Disposable {
     }
   }
 
-  /** Whether this agent can start a helper that may change the network. Root in a container often cannot. */
+  /** Whether this agent can start a helper that may change the network. */
   get canStart(): boolean {
-    const [, rights = '0'] = /^CapEff:\s*(\w+)$/m.exec(textOrEmpty('/proc/self/status')) ?? [];
-    return this.#ownDir !== null && (BigInt(`0x${rights}`) & CAP_NET_ADMIN) !== 0n;
+    return this.#ownDir !== null && mayChangeNetwork();
   }
 
   /** @throws HelperError */
