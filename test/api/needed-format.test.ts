@@ -70,3 +70,20 @@ test('the doctor reports what a member ignores that was admitted anyway', async 
   expect(ignored(11, { standing: 'rehearsal' })).toContain('rehearsal');
   expect(ignored(10, { upgradeKey: 'key' })).toContain('signatures');
 });
+
+test("the doctor names a host that lets a path skip its domain's rules", async () => {
+  await using api = await startApi();
+  api.localPeer.announce({ format: FORMAT });
+  await api.deployedApp();
+  await api.call('POST', '/apps', { name: 'admin' });
+  const ignoredWith = async (rules: object): Promise<string> => {
+    api.localPeer.announce({ format: FORMAT });
+    expect(await api.call('PATCH', '/kith/apps/blog/routing', { rules })).toMatchObject({ status: 200 });
+    api.localPeer.announce({ format: 23 });
+    return ignoredFeatures(api.localPeer.view(), api.localPeer.peers())
+      .map(({ message }) => message)
+      .join();
+  };
+  expect(await ignoredWith({ 'path:/admin': 'admin' })).toBe('');
+  expect(await ignoredWith({ allow: 'home' })).toContain('paths and review apps');
+});

@@ -21,6 +21,8 @@ import { isMarkedExtra } from '../../lib/databases/servers.ts';
 import { beganInDatabaseZero } from '../../data/databases/redis/database-zero.ts';
 import { liveAddons } from '../../ledger/addons/attachments.ts';
 import { portAccess } from '../../ledger/published-ports/port-access.ts';
+import { inheritedBy } from '../../ledger/pipelines/review-rules.ts';
+import { hasLogin } from '../../ledger/traffic/openings.ts';
 import { rootApps } from '../../ledger/ways/root-apps.ts';
 import { sparedTargets } from '../../ledger/backups/spared-targets.ts';
 
@@ -364,7 +366,17 @@ export const VERSIONED_FEATURES: readonly Feature[] = [
     effect: ', and may delete the backups of the original cluster',
     isUsed: (view) => sparedTargets(view).length > 0,
   },
+  {
+    format: formats.FORMAT_WITH_SAFE_DEFAULTS,
+    name: 'the logins and allowed networks that paths and review apps inherit',
+    effect: ', and lets visitors past them',
+    isUsed: (view) => liveApps(view).some((app) => hasGuardedPath(app) || inheritedBy(view, app).length > 0),
+  },
 ];
+
+function hasGuardedPath({ routing }: App): boolean {
+  return (hasLogin(routing) || routing.has('allow')) && routing.keys().some((key) => key.startsWith('path:'));
+}
 
 function inApps(isUsed: (app: App) => boolean): Feature['isUsed'] {
   return (view) => liveApps(view).some(isUsed);
