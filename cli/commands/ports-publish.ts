@@ -7,7 +7,7 @@ import {
   outsideText,
   publishCommand,
 } from '../../src/api/routing/published-port-text.ts';
-import { warnIfUnlimited } from '../lib/network/unlimited-port.ts';
+import { mustBeAbleToLimit, warnIfUnlimited } from '../lib/network/unlimited-port.ts';
 import { warnOfUnknownType } from '../lib/dynos/unknown-type.ts';
 
 export default defineCommand({
@@ -41,6 +41,7 @@ export default defineCommand({
     const { protocol, first, count, inside } = spec;
     const app = await context.app();
     const path = `/kith${await context.appPath('/published-ports')}` as const;
+    await mustBeAbleToLimit(api, spec, flags.allow);
     const body = { type, protocol, port: first, count, inside, proxy_protocol: flags['proxy-protocol'] };
     const port = await screen.progress(
       `Publishing ${screen.paintErr.cyan(rangeText(spec))} for ${screen.app(app)}`,

@@ -70,3 +70,12 @@ test('ports:publish names a taken port and warns of ufw, and ports lists the ran
   expect(JSON.parse((await kith(stub, 'ports --json')).stdout)).toEqual([]);
   expect((await kith(stub, 'ports:unpublish 53/udp')).stdout).toBe('53-54/udp is no longer published\n');
 });
+
+test('ports:publish opens no limited port while a host would admit everyone to it', async () => {
+  await using stub = await StubApi.start();
+  stub
+    .on('GET /kith/peers', [{ name: 'attic', state: 'alive', format: 23 }])
+    .on('GET /kith/published-ports', []);
+  const { stderr } = await kith(stub, 'ports:publish db 5432 --allow home');
+  expect(stderr).toContain('Cannot publish 5432/tcp: "attic" runs an older agent');
+});

@@ -33,6 +33,7 @@ import { planProxyGuards } from './proxy-guards.ts';
 export type PlanOptions = Partial<Selection> & {
   readonly isLegacy?: boolean;
   readonly knowsExtraHosts?: boolean;
+  readonly limitsPorts?: boolean;
   readonly allows?: (wish: Wish) => boolean;
 };
 
@@ -82,7 +83,14 @@ export function chosenProfiles({ variables }: ProjectFiles, named: readonly stri
 /** Describes the apps that a project becomes. It reads local files, but asks no peer. */
 export function planProject(
   project: Project,
-  { services: named = [], profiles = [], isLegacy = true, knowsExtraHosts = true, allows }: PlanOptions = {},
+  {
+    services: named = [],
+    profiles = [],
+    isLegacy = true,
+    knowsExtraHosts = true,
+    limitsPorts = true,
+    allows,
+  }: PlanOptions = {},
 ): Plan {
   const notes: Note[] = [];
   const wishes: Wish[] = [];
@@ -94,6 +102,7 @@ export function planProject(
     builders: findBuilders(all.values()),
     isLegacy,
     knowsExtraHosts,
+    limitsPorts,
     ask(asked, others) {
       const wish = {
         ...asked,
@@ -144,6 +153,7 @@ export function planProject(
     granted: wishes.filter((wish) => wanted.has(wish.service) && allows?.(wish) === true),
     isLegacy,
     knowsExtraHosts,
+    limitsPorts,
   };
 }
 
