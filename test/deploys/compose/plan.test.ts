@@ -272,7 +272,29 @@ test.for([
   ],
   ['caddy.basic_auth.ada=HASH', ['basic-auth:locked']],
   ['traefik.http.middlewares.sso.forwardauth.address=x', []],
+  ['traefik.http.routers.a.middlewares=chain-no-auth@file', []],
+  ['traefik.http.routers.a.middlewares=lan-only@file', ['allow']],
+  ['traefik.http.routers.a.middlewares=espresso-headers@file', []],
+  [
+    'traefik.http.routers.a.middlewares=m, traefik.http.middlewares.m.plugin.traefik-oidc-auth.secret=x',
+    ['basic-auth:locked'],
+  ],
 ] as const)('closes a new app only if its labels guard it: %s', async ([labels, rules]) => {
   const { services } = await plan(one(`ports: ["8080:80"], labels: [${labels}]`));
   expect(Object.keys(services[0]?.firstRules ?? {})).toEqual(rules);
+});
+
+test("follows a proxy's chains of middlewares, also to those that another service defines", async () => {
+  const { services } = await plan(`services:
+  web: { image: nginx, ports: ["8080:80"], labels: [traefik.http.routers.a.middlewares=secured@docker] }
+  proxy:
+    image: nginx
+    ports: ["8081:80"]
+    labels:
+      traefik.http.middlewares.secured.chain.middlewares: secured, family, office
+      traefik.http.middlewares.family.basicAuth.users: ada:HASH
+      traefik.http.middlewares.office.ipAllowList.sourceRange: 10.0.0.1
+`);
+  const rules = services.map(({ service, firstRules = {} }) => [service, Object.keys(firstRules)]);
+  expect(Object.fromEntries(rules)).toEqual({ web: ['basic-auth:locked', 'allow'], proxy: [] });
 });

@@ -1,36 +1,29 @@
 import { LOCKED_LOGIN, unlockHint } from '../../../../../src/ledger/traffic/locked-login.ts';
 import type { Field } from '../file/field.ts';
-import { isMap } from '../file/tree.ts';
+import { isMap, type Tree } from '../file/tree.ts';
 import type { Planning, ServicePlan } from './plan-types.ts';
 
-const LOGIN = /auth|login|sso/i;
-const NETWORKS = /(?:allow|white)-?list/i;
+type Label = readonly [key: string, value: Tree];
+
+const LOGIN = /auth|login|oidc|(?<![a-z])sso/;
+/** Such as the common `chain-no-auth`. */
+const NO_LOGIN = /(?<![a-z])(?:no|without)[-_]?(?:auth|login|sso)/g;
+const NETWORKS = /(?:allow|white)[-_]?list|(?<![a-z])(?:lan|local|internal)[-_]?only/;
 
 /** The rules that close a new app whose labels ask Traefik or Caddy to keep visitors out. */
 export function planProxyGuards(
   service: Field,
   app: string,
-  { note }: Planning,
+  { note, root }: Planning,
 ): Pick<ServicePlan, 'firstRules'> {
-  // `Field.get` would mark the labels as read, and they must still be reported.
-  const labels = isMap(service.value) ? service.value['labels'] : undefined;
-  const pairs = Object.entries(isMap(labels) ? labels : {});
+  const pairs = labelsOf(service.value);
   // Only a middleware that a router uses counts. An auth server defines one, and must stay open.
   const used = pairs
-    .filter(([key]) => /^traefik\.http\.routers\.[^.]+\.middlewares$/i.test(key))
-    .flatMap(([, value]) => (typeof value === 'string' ? value.split(',') : []))
-    .map((name) => name.trim().replace(/@.*/, ''));
-  const kinds = used.map((name) => {
-    const prefix = `traefik.http.middlewares.${name}.`;
-    return (
-      pairs
-        .find(([key]) => key.startsWith(prefix))?.[0]
-        .slice(prefix.length)
-        .split('.')[0] ?? name
-    );
-  });
+    .filter(([key]) => /^traefik\.http\.routers\.[^.]+\.middlewares$/.test(key))
+    .flatMap(([, value]) => namesIn(value));
+  const kinds = used.length === 0 ? [] : kindsOf(used, root);
   const hasLogin =
-    kinds.some((kind) => LOGIN.test(kind)) ||
+    kinds.some((kind) => LOGIN.test(kind.replace(NO_LOGIN, ''))) ||
     pairs.some(([key]) => /^caddy(?:_\d+)?\.(?:.*[._])?(?:basic_?auth|forward_auth)\b/.test(key));
   const hasNetworks = kinds.some((kind) => NETWORKS.test(kind));
   const at = { at: `${service.at}.labels` };
@@ -48,4 +41,33 @@ export function planProxyGuards(
       ...(hasNetworks && { allow: 'home,dynos' }),
     },
   };
+}
+
+/** What the middlewares do, including those in chains. For one that no service defines, its name is the only sign. */
+function kindsOf(used: readonly string[], { value: file }: Field): readonly string[] {
+  const services = isMap(file) ? file['services'] : undefined;
+  const definitions = Object.values(isMap(services) ? services : {})
+    .flatMap(labelsOf)
+    .flatMap(([key, value]) => {
+      const [, name, kind] = /^traefik\.http\.middlewares\.([^.]+)\.((?:plugin\.)?[^.]+)/.exec(key) ?? [];
+      return name === undefined || kind === undefined ? [] : { name, kind, value };
+    });
+  const byName = Map.groupBy(definitions, ({ name }) => name);
+  const names = new Set(used);
+  for (const name of names) {
+    const chains = byName.get(name)?.filter(({ kind }) => kind === 'chain') ?? [];
+    for (const inner of chains.flatMap(({ value }) => namesIn(value))) names.add(inner);
+  }
+  return [...names].flatMap((name) => byName.get(name)?.map(({ kind }) => kind) ?? name);
+}
+
+/** `Field.get` would mark the labels as read, and they must still be reported. */
+function labelsOf(service: Tree): readonly Label[] {
+  const labels = isMap(service) ? service['labels'] : undefined;
+  return Object.entries(isMap(labels) ? labels : {}).map(([key, value]): Label => [key.toLowerCase(), value]);
+}
+
+function namesIn(list: Tree): readonly string[] {
+  const names = typeof list === 'string' ? list.toLowerCase().split(',') : [];
+  return names.map((name) => name.trim().replace(/@.*/, ''));
 }
