@@ -50,6 +50,19 @@ test("a published port does not count an older agent's dynos, and doctor says ho
   expect(JSON.stringify((await api.call('GET', '/kith/doctor')).body)).toContain('kith peers:drain');
 });
 
+test('changing only whom a published port admits keeps where it leads', async () => {
+  await using api = await startApi();
+  await api.deployedApp();
+  const publish = async (fields: object): Promise<unknown> =>
+    (await api.call('POST', '/kith/apps/blog/published-ports', { type: 'web', port: 2222, ...fields })).body;
+  const target = { inside: 22, proxy_protocol: true };
+  const omitted = { inside: null, proxy_protocol: false };
+  await publish(target);
+  expect(await publish({ ...omitted, allow: 'everyone' })).toMatchObject({ ...target, allow: 'everyone' });
+  expect(await publish({ inside: 23, allow: 'home' })).toMatchObject({ inside: 23, proxy_protocol: false });
+  expect(await publish(omitted)).toMatchObject(omitted);
+});
+
 test('rejects an out-of-range number, a taken number and an invalid process type', async () => {
   await using api = await startApi();
   await api.deployedApp();

@@ -36,13 +36,16 @@ async function publish(
   const before = request.app().published.get(rangeKey(range));
   const asked = body.allow == null ? null : parseAllow(body.allow);
   const allow = asked ?? (before === undefined ? AS_APP : before.allow);
+  // An admin who only opens or limits a port, such as their own way in, must not send it elsewhere.
+  const isOnlyAllow = asked !== null && body.inside == null && body.proxy_protocol !== true;
+  const kept = isOnlyAllow && before?.type === body.type ? before : undefined;
   await request.command({
     type: 'port.publish',
     app: request.app().id,
     process: body.type,
     ...range,
-    inside: body.inside ?? null,
-    hasProxyProtocol: body.proxy_protocol ?? false,
+    inside: kept?.inside ?? body.inside ?? null,
+    hasProxyProtocol: kept?.hasProxyProtocol ?? body.proxy_protocol ?? false,
     ...(allow !== undefined && { allow }),
     isForAllHosts: body.all_hosts ?? (asked === null || asked === EVERYONE),
   });
