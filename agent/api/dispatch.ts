@@ -310,6 +310,8 @@ function checkAccept(accept: string | undefined): void {
 function baseUrlOf(message: IncomingMessage, door: Door): string {
   const host = message.headers.host ?? '';
   if (door.user !== null || !HOST_PATTERN.test(host)) return door.fallbackUrl();
-  const scheme = 'encrypted' in message.socket && !(PLAIN_LINKS_HEADER in message.headers) ? 'https' : 'http';
+  // Anyone may claim that a proxy has done TLS, because that changes only the links in their own response.
+  const isTls = 'encrypted' in message.socket || message.headers['x-forwarded-proto'] === 'https';
+  const scheme = isTls && !(PLAIN_LINKS_HEADER in message.headers) ? 'https' : 'http';
   return URL.canParse(`${scheme}://${host}`) ? `${scheme}://${host}` : door.fallbackUrl();
 }

@@ -5,6 +5,7 @@ import { randomUUID, X509Certificate } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { createClusterCa, issueLeaf } from '../../agent/api/ca.ts';
+import { PLAIN_LINKS_HEADER } from '../../src/api/plain-links.ts';
 import { at, startApi } from './harness.ts';
 
 test("serves HTTP and TLS on one port, with a cluster certificate for loopback and the peer's names", async () => {
@@ -33,6 +34,26 @@ test("serves HTTP and TLS on one port, with a cluster certificate for loopback a
     expect(at(body, 'git_url')).toMatch(new RegExp(`^https://${host}:${api.port}/by-`));
   }
   expect((await api.call('GET', '/apps')).body).toHaveLength(2);
+});
+
+test('links keep the TLS of a proxy', async () => {
+  await using api = await startApi();
+  const { body } = await api.call('POST', '/apps', { name: 'blog' }, { 'x-forwarded-proto': 'https' });
+  expect(at(body, 'git_url')).toBe(`https://127.0.0.1:${api.port}/blog.git`);
+});
+
+test("a webhook's URL keeps TLS for a client that asks for plain links", async () => {
+  const ca = await createClusterCa();
+  const leaf = await issueLeaf(ca, ['attic.example.com']);
+  await using api = await startApi({ tls: () => ({ key: leaf.keyPem, cert: leaf.certPem }) });
+  const app = await api.deployedApp();
+  const path = '/kith/apps/blog/repository';
+  await api.call('PUT', path, { url: `${api.url}/me/blog.git`, branch: 'main' });
+  const host = 'attic.example.com:5001';
+  const headers = { host, authorization: `Bearer ${api.token}`, [PLAIN_LINKS_HEADER]: '1' };
+  const attempt = httpsRequest({ host: '127.0.0.1', port: api.port, ca: ca.certPem, path, headers }).end();
+  const [response] = await once(attempt, 'response');
+  expect(at(JSON.parse(await text(response)), 'webhook', 'url')).toBe(`https://${host}/kith/webhooks/${app}`);
 });
 
 test('without a certificate, refuses TLS but serves HTTP', async () => {

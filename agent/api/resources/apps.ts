@@ -1,5 +1,3 @@
-import { bareHost } from '../../../src/lib/outside/ip-address.ts';
-import { isLoopback } from '../../../src/place.ts';
 import { randomInt } from 'node:crypto';
 import { PlatformError } from '../../../src/errors.ts';
 import { isoTime } from '../../../src/api/time.ts';
@@ -18,6 +16,7 @@ import { created, ok } from '../api.ts';
 import { firstStack, mustFitStack, namedStack, presetStack } from '../choose-stack.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
+import { originForSecrets } from '../origin-for-secrets.ts';
 import { route } from '../router.ts';
 import { createdApp } from './results.ts';
 import { mustNotTakeAppName } from '../../../src/ledger/zones/must-not-be-reserved.ts';
@@ -190,7 +189,7 @@ export function presentApp(request: ApiRequest, app: App): AppResource {
     local: api.localUrl(app),
     best: api.bestUrl(app),
     direct: directUrl(app, api.localPeer.view(), api.localPeer.peers()),
-    git: `${gitOrigin(request)}/${app.name}.git`,
+    git: `${originForSecrets(request)}/${app.name}.git`,
   };
   return appAsGiven(appResource(app, urls, teamRef(api.localPeer.view())), request.given(app));
 }
@@ -198,11 +197,4 @@ export function presentApp(request: ApiRequest, app: App): AppResource {
 export function freshAppName(): string {
   const random = (): number => randomInt(2 ** 32) / 2 ** 32;
   return randomAppName([random(), random(), random()]);
-}
-
-/** Git sends a token, so it stays on TLS even if the client asks for plain links. */
-function gitOrigin({ baseUrl, message }: ApiRequest): string {
-  const { hostname, port } = new URL(baseUrl);
-  const isTls = 'encrypted' in message.socket && port !== '' && !isLoopback(bareHost(hostname));
-  return isTls ? baseUrl.replace(/^http:/, 'https:') : baseUrl;
 }

@@ -20,6 +20,7 @@ import type { ApiRequest } from '../api.ts';
 import { mustLeadOutside } from '../must-lead-outside.ts';
 import type { Reply } from '../reply.ts';
 import { isDistrusted } from '../../../src/ledger/thefts/exposed.ts';
+import { originForSecrets } from '../origin-for-secrets.ts';
 import { route } from '../router.ts';
 import { FORMAT_WITH_SKIP_SETTING } from '../../../src/ledger/format.ts';
 
@@ -124,12 +125,13 @@ function urlOf(request: ApiRequest, { url }: Repository): string {
 }
 
 function shown(request: ApiRequest, repository: Repository): RepositoryResource {
-  const { api, baseUrl, caller } = request;
+  const { api, caller } = request;
   const app = request.app();
   const isReader = isInScope(caller.scopes, { method: 'GET', scope: null, isProtected: true });
   const secret =
     isReader && request.isAllowed('deploy', app)
       ? api.localPeer.open(app.id, HOOK_SECRET, repository.hookSecret)
       : null;
-  return repositoryResource(app, repository, { url: `${baseUrl}/kith/webhooks/${app.id}`, secret });
+  const url = `${originForSecrets(request)}/kith/webhooks/${app.id}`;
+  return repositoryResource(app, repository, { url, secret });
 }
