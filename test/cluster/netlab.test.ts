@@ -69,6 +69,7 @@ test("private names refuse a provider's network, but not a VPN, until the owner 
   await ip(network.laptop, 'address add 10.8.0.2/24 dev wg0');
   await ip(network.laptop, 'link set wg0 up');
   await expect.poll(() => status(LAPTOP.ipv4, apps)).toBe('403');
+  await expect.poll(() => host.kith('logs', '-a', 'shop')).toContain('--home auto');
   expect(await status('10.8.0.2', '10.8.0.1:8001')).toBe('200');
   expect(await status(LAPTOP.ipv4, api, 'localhost')).toBe('200');
   expect(await status('203.0.113.9', apps, 'shop.example.com')).toBe('200');

@@ -29,7 +29,7 @@ export function judge(arrival: Arrival, app: AppId): Verdict | Promise<Verdict> 
   const { core, table, head, client } = arrival;
   const visitor = client.isOutsider ? OUTSIDER : core.origins.visitorOf(head.headers, arrival.address);
   if (core.routes.isPrivate(head.host) && (visitor.isForwarded || !core.origins.isHome(visitor.address)))
-    return denial(app, 403, `private name: ${whyOutside(visitor)}`);
+    return denial(app, 403, `private name: ${whyOutside(core.origins, visitor)}`);
   const gate = table.apps[app]?.policy?.gate;
   if (gate === undefined) return pass(app, head);
   const refusal = refuseDenied(arrival, app);
@@ -126,13 +126,15 @@ function pass(app: AppId, head: RequestHead): Verdict {
   return { tag: 'pass', app, head, cookies: [] };
 }
 
-function whyOutside({ address, isForwarded }: Visitor): string {
+function whyOutside(origins: Origins, { address, isForwarded }: Visitor): string {
+  if (!isForwarded && origins.isProviders(address))
+    return `${address} seems to be in a provider's network. If that is your home, give this host --home auto`;
   return `${address} is ${isForwarded ? 'a proxy that --trust-proxy does not name' : 'outside the home network'}`;
 }
 
 function whyNotAllowed(origins: Origins, visitor: Visitor): string {
   if (visitor === OUTSIDER) return 'the visitor came through an entrance';
-  if (origins.isHidden(visitor)) return whyOutside(visitor);
+  if (origins.isHidden(visitor)) return whyOutside(origins, visitor);
   const isDyno = origins.isDyno(visitor.address);
   return `${visitor.address} is ${isDyno ? 'a dyno or a host of dynos, so it needs its own entry' : 'not in the list'}`;
 }

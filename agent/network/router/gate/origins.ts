@@ -77,7 +77,7 @@ export class Origins {
         this.#containers.includes(address) ||
         (((this.#home ?? PRIVATE).includes(address) ||
           (this.#own ??= ownNetworks(this.#home === null)).includes(address)) &&
-          !this.#isProviders(address));
+          !this.isProviders(address));
       this.#isHome.set(address, isHome);
     }
     return isHome;
@@ -86,7 +86,7 @@ export class Origins {
   /** Whether the host shares its networks with strangers, and this client is one of them or comes from the internet. */
   isStranger(address: string): boolean {
     if (this.#home === null && !this.#guessesHome) return false;
-    return !this.isHome(address) && (this.#home !== null || this.#isProviders(address));
+    return !this.isHome(address) && (this.#home !== null || this.isProviders(address));
   }
 
   /** Whether an app could take this address for one at home. */
@@ -141,7 +141,8 @@ export class Origins {
     return allow.includes('home') && this.isHome(address);
   }
 
-  #isProviders(address: string): boolean {
+  /** Whether the client is a neighbour of a host that seems to be rented, and whose owner has named no home. */
+  isProviders(address: string): boolean {
     if (!this.#guessesHome || ON_HOST.includes(address)) return false;
     return (this.#provider ??= readProviderNetwork(localAddresses)).includes(address);
   }
