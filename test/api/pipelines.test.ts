@@ -4,6 +4,7 @@ import { as, letIn, tokenFor } from './callers.ts';
 import { at, startApi } from './harness.ts';
 import type { Harness } from './harness.ts';
 import { mustFindApp } from '../../src/api/app.ts';
+import { bypassProblems } from '../../src/monitoring/problems/checks/ways.ts';
 import { withInherited } from '../../src/ledger/pipelines/review-rules.ts';
 import { LOCKED_LOGIN } from '../../src/ledger/traffic/locked-login.ts';
 
@@ -220,6 +221,15 @@ test("a review app has its pipeline's access rules unless it has its own, and sh
   await set('preview', { 'basic-auth:eve': 'e', allow: '10.0.0.0/8', deny: '10.0.0.2' });
   expect(applied()).toEqual({ 'basic-auth:eve': hash, allow: '10.0.0.0/8', deny: '10.0.0.2,10.0.0.1' });
   expect((await set('preview', { 'basic-auth:eve': null })).body).not.toHaveProperty('warnings');
+});
+
+test('the doctor finds a published port that skips the login which a review app has inherited', async () => {
+  await using api = await startApi();
+  await guardedPreview(api);
+  await api.call('POST', '/kith/apps/preview/published-ports', { type: 'web', port: 9100 });
+  expect(bypassProblems(api.localPeer.view(), [])).toMatchObject([
+    { id: 'way_past_rules', message: expect.stringContaining('"preview"') },
+  ]);
 });
 
 test.for(['apps', 'pipeline', 'coupling'])('a review app stays closed without its %s', async (what) => {

@@ -21,7 +21,7 @@ export function bypassProblems(
   isAsked: (way: NetworkWay) => boolean = () => true,
 ): readonly Problem[] {
   return liveApps(view)
-    .filter(({ routing }) => routing.size > 0)
+    .filter(({ routing, coupling }) => routing.size > 0 || coupling?.stage === 'review')
     .flatMap((app) =>
       networkWays(view, app, peers)
         .filter((way) => isSurprising(way) && isAsked(way))
