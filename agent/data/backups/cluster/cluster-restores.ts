@@ -124,7 +124,12 @@ export class ClusterRestores {
       const { localPeer } = this.#parts;
       const own = localPeer.peers().find(({ peer }) => peer === localPeer.self);
       const { outboundNotes } = await import('../../../../src/api/hosts/outbound-notes.ts');
-      return [...notes, ...outboundNotes(localPeer.view(), own?.facts?.runtime)];
+      const { closedPortNotes } = await import('../../../../src/api/routing/closed-port-notes.ts');
+      return [
+        ...notes,
+        ...closedPortNotes(localPeer.view(), localPeer.peers()),
+        ...outboundNotes(localPeer.view(), own?.facts?.runtime),
+      ];
     } catch (error) {
       if (this.#parts.closing.aborted)
         throw new PlatformError('restarting', 'The agent is restarting, and will then continue the restore', {

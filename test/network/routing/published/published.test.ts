@@ -3,6 +3,7 @@ import type { ProcessType } from '../../../../src/ids.ts';
 import { generationOf, listens } from '../../../../src/ledger/apps/generation.ts';
 import type { CommandOf } from '../../../../src/ledger/command.ts';
 import { servedClaims } from '../../../../src/ledger/published-ports/port-claims.ts';
+import { closedPortNotes } from '../../../../src/api/routing/closed-port-notes.ts';
 import { portAccessAt } from '../../../../src/ledger/published-ports/port-access.ts';
 import { PORT_STEPS } from '../../../../src/hosts/upgrades/port-steps.ts';
 import { rangeText } from '../../../../src/ledger/published-ports/port-range.ts';
@@ -141,6 +142,20 @@ test('a rented server that joins opens no existing port until it is published fo
   expect(accessAt(peer, guest, true)).toMatchObject([{ isHomeOnly: true }]);
   peer.run({ ...publish('53:54'), allow: 'app', isForAllHosts: true });
   expect(accessAt(peer, guest, true)).toEqual([null]);
+});
+
+test('a restore names the ports that its rented server keeps closed', () => {
+  const [peer] = twoPeers();
+  peer.run({ ...publish('53/udp'), allow: 'everyone' });
+  const { id } = join(peer);
+  const notes = (facts: object) =>
+    closedPortNotes(peer.view, [
+      { peer: id, verdict: 'alive', facts: { peer: id, name: 'cloud', dynos: [], ...facts } } as never,
+    ]);
+  expect(notes({})).toEqual([]);
+  expect(notes({ hasStrangers: true })).toEqual([
+    expect.stringMatching(/53\/udp of blog is closed.*kith ports:publish dns 53.*\/udp -a blog/),
+  ]);
 });
 
 test('an earlier port stays open on its present hosts until the step close-ports', () => {
