@@ -65,9 +65,10 @@ test('yamux returns its window in halves, so a small message costs no frame back
 
 test('yamux widens the window of a flow only while the flow is fast', async () => {
   const clock = { now: 0 };
-  using _ = vi.spyOn(performance, 'now').mockImplementation(() => clock.now);
+  using spies = new DisposableStack();
+  spies.use(vi.spyOn(performance, 'now').mockImplementation(() => clock.now));
   // To yamux, all data then seems to arrive in one burst.
-  using _date = vi.spyOn(Date, 'now').mockReturnValue(0);
+  spies.use(vi.spyOn(Date, 'now').mockReturnValue(0));
   const [near, far] = multiaddrConnectionPair({ delay: 0 });
   const [sender, receiver] = [near, far].map((end) =>
     yamux({ streamOptions: { maxStreamWindowSize: WIDE_WINDOW_BYTES } })().createStreamMuxer(end),

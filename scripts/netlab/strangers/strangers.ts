@@ -226,8 +226,13 @@ async function visitAtHome(cast: Cast): Promise<void> {
   const pages = ['stock.localhost/', ...PRIVATE_DOMAINS.map((name) => `${name}/`)];
   const wanted = [
     ...pages.flatMap((page) => [`80 http://${page} 200`, `443 https://${page} 200`]),
-    ...[`443 https://${PREVIEW}.localhost/ 401`, '5001 https://kith.local/ 200'],
-    ...['4401 tcp', '4401 udp', '4402 tcp', '4402 udp', `${PORT} tcp`],
+    `443 https://${PREVIEW}.localhost/ 401`,
+    '5001 https://kith.local/ 200',
+    '4401 tcp',
+    '4401 udp',
+    '4402 tcp',
+    '4402 udp',
+    `${PORT} tcp`,
   ].map((line) => `${cast.nas.address} ${line}`);
   const reached = await visit(cast, cast.laptop, [cast.nas.address]);
   mustBeNone(wanted.filter((line) => !reached.includes(line)).map((line) => `The laptop misses ${line}`));
@@ -326,7 +331,8 @@ async function dockerAddresses({ engine }: Box): Promise<readonly string[]> {
 
 /** Shortens the lines of `visit.ts` to one for each set of addresses and ports. */
 function describe(title: string, lines: readonly string[]): readonly string[] {
-  const list = (words: readonly (string | undefined)[]): string => [...new Set(words)].toSorted().join(', ');
+  const list = (words: readonly (string | undefined)[]): string =>
+    [...new Set(words.map(String))].toSorted().join(', ');
   const things = Map.groupBy(
     lines.map((line) => line.split(' ')),
     ([, port, ...what]) => (what.length === 1 ? `${port}/${what[0]}` : what.join(' ')),
