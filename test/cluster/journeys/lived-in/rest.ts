@@ -19,8 +19,8 @@ const JITTER = 1.5;
 const PEER_STORE = { timer: /^Queue\.output /, usualMax: 14 };
 /** iptables creates its built-in chains at their first use. They stay when they are empty again. */
 const BUILT_IN = /^(?:table ip6? filter \{|chain (?:INPUT|FORWARD) \{|type filter .* policy accept;|\})$/;
-/** The rule for dynos' ports. Their numbers change at each start, but a leftover one would make it longer. */
-const CLOSED_PORTS = /^meta l4proto \{ tcp, udp \} th dport .* drop$/;
+/** The number of a closed port, or its table's host. They follow a dyno, so only their count must stay. */
+const FOLLOWS_DYNO = /(?<=^meta l4proto \{ tcp, udp \} th dport .*)\d+(?=.* drop$)|(?<=kith_closed_)\w+/g;
 
 /** @param counts the folder that `count-timers.cjs` writes to */
 export async function measureRest(hosts: readonly LabHost[], counts: string): Promise<Rest> {
@@ -76,7 +76,7 @@ async function inKernel({ network }: LabHost): Promise<string[]> {
     ...listeners,
     ...(await lines('nft', '--stateless', 'list', 'ruleset'))
       .filter((line) => !BUILT_IN.test(line))
-      .map((line) => `firewall ${CLOSED_PORTS.test(line) ? line.replaceAll(/\b\d+\b/g, 'PORT') : line}`),
+      .map((line) => `firewall ${line.replaceAll(FOLLOWS_DYNO, 'N')}`),
     ...(await lines('ip', '-brief', 'address')).map((line) => `interface ${line}`),
   ];
 }
