@@ -129,6 +129,6 @@ test('on a rented server, a new install is private, and names the tunnel, the fi
   });
   await host.sh('sudo kith service:install --public-api on');
   expect(await host.sh('sudo kith service:install --json')).toContain(
-    '"dashboard": "http://203.0.113.7:5001/"',
+    '"dashboard": "https://203.0.113.7:5001/"',
   );
 });
