@@ -1,4 +1,4 @@
-/* A peer that is not admitted sends whatever it likes to the mesh port of an agent whose memory is capped. */
+/* Strangers flood an agent's mesh port. The agent runs under a cap on memory. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempDisposableSync, readFileSync } from 'node:fs';

@@ -83,7 +83,7 @@ export function describePolicy(policy: PolicyResource): Readonly<Record<string, 
       : 'off',
     Backups: policy.backups ? `${time} (${zone}), keeping ${keep}` : 'off',
     ...(policy.backups &&
-      policy.outside && { 'Outside backups': 'to targets that were named for other data' }),
+      policy.outside && { 'Outside backups': 'to targets that you chose for other data' }),
     'Test restores':
       days === 0 ? 'off' : `every ${every}, within ${largeSize(policy.test_budget_mib * 1024 ** 2)}`,
     ...(policy.sites !== undefined && { 'Backups of sites': policy.sites ? sitesText(policy) : 'off' }),

@@ -122,8 +122,8 @@ function canResume(sight: Sight, owned: OwnedVolume, { peer, disk }: PeerFacts):
 }
 
 /**
- * The user's schedules whose targets and passphrases these schedules of the policy have borrowed. The policy borrows no
- * new target. A loan ends with the user's schedule, or once the cluster is backed up outside.
+ * Older policies reused the target and passphrase of a user's schedule for other data. Returns those user schedules.
+ * The reuse stops when the user's schedule ends, or once the cluster is backed up outside.
  */
 export function lendingSchedules(view: View, active: readonly BackupSchedule[]): readonly BackupSchedule[] {
   const borrowed = active.filter(isBorrowed);

@@ -18,7 +18,7 @@ export function mustLeaveAdmin(view: View, user: UserEmail, by: UserEmail): void
   if (others.some((admin) => isByOther || canSignIn(view, admin))) return;
   throw new PlatformError(
     'invalid_params',
-    `Cannot remove or demote "${user}": there is no other admin who can sign in`,
+    `Cannot remove or demote "${user}". The cluster has no other admin who can sign in`,
     {
       hint: 'Another admin needs a password, a passkey or a token that never expires. Add one under People in the dashboard, or run `kith tokens:create USER --role admin`',
     },

@@ -86,7 +86,7 @@ export type Member = {
   /** The parents for the next op about this member. */
   readonly heads: readonly OpId[];
   readonly since: Hlc;
-  /** It joined after the published ports that name no hosts, and after the upgrade to format 24. */
+  /** Ports from before format 24 existed when it joined. They do not open on it by themselves. */
   readonly isAfterPorts?: true;
 };
 

@@ -26,7 +26,7 @@ export function portAccess(app: App, port: PublishedPort): PortAccess {
 }
 
 /**
- * A host that joins later widens no port. Returns null if the port admits everyone.
+ * Whom the port admits on one host, or null for everyone. A rented server that joined later admits only clients at home.
  * @param host `hasStrangers` is true for a rented server
  */
 export function portAccessAt(

@@ -1,6 +1,6 @@
 /*
- * Service names, `host_ports` and a rehearsal's block know a dyno by its address. An agent that is killed leaves these rules for its next
- * start. If another agent takes its place on the Engine instead, a new dyno would inherit them with the address.
+ * The rules for service names, `host_ports` and rehearsals name a dyno's address. A killed agent leaves them for its
+ * next start. If another agent takes its place on the Engine instead, a new dyno would inherit them with the address.
  */
 import type { ContainerInfo } from 'dockerode';
 import { readScript } from '../../../../../outside/read-script.ts';

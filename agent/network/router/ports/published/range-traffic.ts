@@ -36,7 +36,7 @@ export class RangeTraffic {
   readonly #datagrams: RateLimit;
   readonly #ofClients = new Counter<string>();
   #count = 0;
-  /** The rules that last admitted each flow. A flow has no end of its own, so new rules apply to it too. */
+  /** Remembers which rules admitted each UDP flow. A flow never closes, so it is checked again when they change. */
   readonly #admitted = new WeakMap<KnownFlow, PublishedRoute['access']>();
   readonly #udpPorts = new Map<number, UdpPort>();
 
