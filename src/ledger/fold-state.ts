@@ -42,6 +42,7 @@ import {
   toLaterSafeguards,
   toReleaseCheck,
   toSafeguards,
+  toSettings,
   type SafeguardsState,
   toStanding,
 } from './safeguards/fold-safeguards.ts';
@@ -227,9 +228,8 @@ export function toView(
     providers:
       previous?.state.providers === state.providers ? previous.view.providers : toProviders(state.providers),
     https: previous?.state.https === state.https ? previous.view.https : toHttps(state.https),
-    safeguards: hasSameSafeguards
-      ? previous.view.safeguards
-      : toSafeguards(state.safeguards, founding?.body.safeguards),
+    safeguards: hasSameSafeguards ? previous.view.safeguards : toSafeguards(state.safeguards),
+    settings: hasSameSafeguards ? previous.view.settings : toSettings(state.safeguards),
     ...(laterSafeguards && { laterSafeguards }),
     ...toProtection(state.protection),
     ...toStanding(state.safeguards),

@@ -1,5 +1,7 @@
 /** The version of the data that this agent writes: see `docs/internals/formats.md`. */
 export const FORMAT = 24;
+/** This agent works beside agents back to this format. */
+export const OLDEST_FORMAT = 23;
 /** The first version that dumps and restores the data of destroyed add-ons. */
 export const FORMAT_WITH_DUMPS = 2;
 /** The first version that deploys apps from connected repositories. */

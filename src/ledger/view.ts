@@ -19,7 +19,7 @@ import type { Https } from './https/https-types.ts';
 import type { KeptProjects } from './projects/project-types.ts';
 import type { Rollout, Subject } from './rollouts/rollout-types.ts';
 import type { StepRecord, Upgrade } from './upgrades/upgrade-types.ts';
-import type { Safeguard, ClusterStanding } from './safeguards/safeguard-types.ts';
+import type { ClusterSetting, ClusterStanding, Safeguard } from './safeguards/safeguard-types.ts';
 import type { WebPorts } from './web-ports/web-port-types.ts';
 import type { Sites } from './sites/site-types.ts';
 import type { Thefts } from './thefts/theft-types.ts';
@@ -75,6 +75,8 @@ export type View = {
   readonly acme: Acme | null;
   /** The cluster domain and the DNS hook. */
   readonly https: Https;
+  /** The settings that are on. */
+  readonly settings: ReadonlySet<ClusterSetting>;
   /** The safeguards that are on. */
   readonly safeguards: ReadonlySet<Safeguard>;
   /** The safeguards that are newer than the cluster, and whether an admin has set them. Absent if there are none. */

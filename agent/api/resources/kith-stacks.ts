@@ -176,7 +176,7 @@ async function resource(request: ApiRequest): Promise<StacksResource> {
   return {
     ...stacksResource(view, peers, await stack.status(), Date.now()),
     hosts,
-    updates_weekly: view.safeguards.has('patch-stacks'),
+    updates_weekly: view.settings.has('patch-stacks'),
     apps_behind: appsBehind(view, peers, request.visibleApps()),
     awaited: awaitedStack(view, peers)?.message ?? null,
     is_new: view.stacks.size === 0 && neededStack(view) === NEWEST_STACK,

@@ -92,7 +92,7 @@ function followRenewals(agent: AllServices): void {
       [...lacking].filter(([arch, { blob }]) => {
         const stack = view().stacks.get(arch);
         return (
-          view().safeguards.has('patch-stacks') && stack?.blob === blob && (stack.check?.failures ?? 0) > 0
+          view().settings.has('patch-stacks') && stack?.blob === blob && (stack.check?.failures ?? 0) > 0
         );
       }),
     workOf: ([arch]) => `update the stack for ${arch}`,

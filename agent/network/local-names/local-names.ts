@@ -74,7 +74,7 @@ export class LocalNames implements AsyncDisposable {
     const { state } = loop;
     const { view } = state.fold;
     if (this.#isClosed || isLoopback(config.host) || config.home != null) return;
-    const isOn = view.safeguards.has('local-names') && !isOut(state) && !isRehearsal(view);
+    const isOn = view.settings.has('local-names') && !isOut(state) && !isRehearsal(view);
     const linksFrom = [isOn, own.names, view.addresses];
     if (!isMadeFrom(this.#linksFrom, linksFrom)) this.#followLinks(isOn);
     this.#linksFrom = linksFrom;

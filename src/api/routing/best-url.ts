@@ -56,7 +56,7 @@ function bestHostname(
     oldest(custom.filter(({ hostname }) => isCertified(hostname))) ??
     (shared === null ? null : `${app.name}.${shared}`) ??
     oldest(custom) ??
-    (view.safeguards.has('local-names') ? localNameOf(app.name) : null) ??
+    (view.settings.has('local-names') ? localNameOf(app.name) : null) ??
     onHost
   );
 }

@@ -56,7 +56,7 @@ export function routingResource(
     rules: Object.fromEntries(shown.sort(([a], [b]) => (a < b ? -1 : 1))),
     buffering_default: currentSlug(app)?.wantsBuffering === true ? 'on' : 'off',
     compression_default: app.compressesByDefault === true ? 'on' : 'off',
-    private_suffixes: view.safeguards.has('private-names') ? privateSuffixes(view, hostDomain) : [],
+    private_suffixes: view.settings.has('private-names') ? privateSuffixes(view, hostDomain) : [],
     from: liveApps(view).flatMap(({ name, routing }) =>
       [...routing].filter((rule) => appOfRule(...rule) === app.id).map(([key]) => ({ app: name, key })),
     ),

@@ -32,7 +32,7 @@ const HOSTS_TRIED_MAX = 3;
 export function isRenewalDue(view: View, { check, setAt }: Stack, now: number): boolean {
   if (isRehearsal(view)) return false;
   if (check?.state === 'due') return true;
-  if (!view.safeguards.has('patch-stacks')) return false;
+  if (!view.settings.has('patch-stacks')) return false;
   const ageMs = now - (check?.last?.at ?? setAt);
   return ageMs < -AHEAD_MS_MAX || ageMs >= (RETRY_MS[(check?.failures ?? 0) - 1] ?? WEEK_MS);
 }

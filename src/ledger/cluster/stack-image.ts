@@ -98,7 +98,7 @@ export function retryMark(app: App): string {
 
 /** Whether Kith replaces dynos only to give them the stack's current image. */
 export function isPatching(view: View, key: string): boolean {
-  return view.safeguards.has('patch-stacks') || view.stacks.get(key)?.check?.isAsked === true;
+  return view.settings.has('patch-stacks') || view.stacks.get(key)?.check?.isAsked === true;
 }
 
 /** Whether Kith replaces a dyno that does not run on the wanted image. */

@@ -73,7 +73,7 @@ export function liveRollouts(view: View): readonly Rollout[] {
 }
 
 export function sendsStacks(view: View): boolean {
-  return view.safeguards.has('patch-stacks') && view.stacks.size > 0 && appSites(view).length > 0;
+  return view.settings.has('patch-stacks') && view.stacks.size > 0 && appSites(view).length > 0;
 }
 
 /** `liveRollouts`, and that of the stacks. */

@@ -1,19 +1,25 @@
 import type { Register } from '../register.ts';
 import type { View } from '../view.ts';
-import { RELEASE_CHECK, SAFEGUARDS, type Safeguard, RESTORED_STANDINGS } from './safeguard-types.ts';
+import {
+  CLUSTER_SETTINGS,
+  type ClusterSetting,
+  RELEASE_CHECK,
+  SAFEGUARDS,
+  type Safeguard,
+  RESTORED_STANDINGS,
+} from './safeguard-types.ts';
 
 /** The choices that admins made, by safeguard. */
 export type SafeguardsState = ReadonlyMap<string, Register<boolean>>;
 
-/**
- * The safeguards that are on.
- * @param founded those that the founding op lists
- */
-export function toSafeguards(
-  state: SafeguardsState,
-  founded: readonly string[] = [],
-): ReadonlySet<Safeguard> {
-  return new Set(SAFEGUARDS.filter((name) => state.get(name)?.[0]?.value ?? founded.includes(name)));
+export function toSafeguards(state: SafeguardsState): ReadonlySet<Safeguard> {
+  const choices = new Set<Safeguard>(CLUSTER_SETTINGS);
+  return new Set<Safeguard>(SAFEGUARDS).difference(choices).union(toSettings(state));
+}
+
+/** The settings that are on. */
+export function toSettings(state: SafeguardsState): ReadonlySet<ClusterSetting> {
+  return new Set(CLUSTER_SETTINGS.filter((name) => state.get(name)?.[0]?.value ?? true));
 }
 
 export function toStanding(state: SafeguardsState): Pick<View, 'standing'> {

@@ -32,6 +32,10 @@ export const SAFEGUARDS = [
 ] as const;
 export type Safeguard = (typeof SAFEGUARDS)[number];
 
+/** What an admin can turn off for the whole cluster. */
+export const CLUSTER_SETTINGS = ['private-names', 'local-names', 'check-releases', 'patch-stacks'] as const;
+export type ClusterSetting = (typeof CLUSTER_SETTINGS)[number];
+
 /** See standing.ts. */
 export const RESTORED_STANDINGS = ['rehearsal', 'provisional'] as const;
 export type ClusterStanding = (typeof RESTORED_STANDINGS)[number] | 'real';

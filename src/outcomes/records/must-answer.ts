@@ -10,8 +10,8 @@ import { currentRelease } from '../../ledger/releases/current-release.ts';
 const RELEASES_MAX = 20;
 
 /** Whether Kith asks the app's releases for `/`. An office's safeguard covers its apps at every site. */
-export function isChecked({ safeguards }: View, { ordered }: App): boolean {
-  return safeguards.has('check-releases') || ordered?.isChecked === true;
+export function isChecked({ settings }: View, { ordered }: App): boolean {
+  return settings.has('check-releases') || ordered?.isChecked === true;
 }
 
 /** Whether the fallback or a recent release before this one has answered well. The old dyno's answer from now overrules it. */

@@ -16,7 +16,7 @@ export function gateFields(state: PeerState, hostDomain: string | null): GateFie
     })
     .map(({ dyno }) => dyno);
   return {
-    ...(view.safeguards.has('private-names') ? { privateSuffixes: privateSuffixes(view, hostDomain) } : {}),
+    ...(view.settings.has('private-names') ? { privateSuffixes: privateSuffixes(view, hostDomain) } : {}),
     ...(guardedDynos.length === 0 ? {} : { guardedDynos }),
     dynoHosts: dynoHostsOf(state),
     allowedNetworks: view.allowedNetworks,

@@ -75,7 +75,7 @@ export function nextRoutes(
   const { oneOffMounts } = state;
   const last = previous?.isOut === isOut(state) ? previous : null;
   const index = nextIndex(last?.index ?? EMPTY_INDEX, state);
-  const hasLocalNames = view.safeguards.has('local-names');
+  const hasLocalNames = view.settings.has('local-names');
   const apiPort = parsePlace(state.identity.addrs.api)?.port;
   const table: RouteTable = {
     version,

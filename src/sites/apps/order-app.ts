@@ -64,7 +64,7 @@ export function wholeOrder(view: View, apps: readonly AppOrder[]): AppsOrder {
   return {
     apps,
     ...(others.length > 0 && { others }),
-    ...(view.safeguards.has('check-releases') && { checks: true }),
+    ...(view.settings.has('check-releases') && { checks: true }),
     ...(view.safeguards.has('strict-deploys') && { strict: true }),
   };
 }

@@ -194,7 +194,7 @@ function noteOffice({ view, order, all, hasUpgraded }: AppSight, app: OrderedApp
   if (order.name !== (app.ordered.name ?? app.name)) return write(recorded(app, { name: order.name }));
   const isStrict = all.strict === true;
   if (isStrict !== (app.ordered.isStrict ?? false)) return write(recorded(app, { isStrict }));
-  const isChecked = all.checks === true && !view.safeguards.has('check-releases');
+  const isChecked = all.checks === true && !view.settings.has('check-releases');
   return isChecked === (app.ordered.isChecked ?? false) ? null : write(recorded(app, { isChecked }));
 }
 

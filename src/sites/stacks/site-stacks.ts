@@ -89,7 +89,7 @@ export function reportStacks(view: View, order: StackOrderPart | null, now: numb
   if (dueStacks(view, order, now).length > 0) return { ...plain, state: 'preparing' };
   const behind = appsBehindStack(view, [...view.apps.values()]);
   // Without the safeguard no restart is planned, so other sites must not wait for one.
-  return behind === null || (behind.state === 'waiting' && !view.safeguards.has('patch-stacks'))
+  return behind === null || (behind.state === 'waiting' && !view.settings.has('patch-stacks'))
     ? { ...plain, state: 'live' }
     : { ...plain, ...behind };
 }
