@@ -30,7 +30,7 @@ import { holdOf, standingOf } from './records/standing.ts';
 import type { Release } from '../ledger/releases/release-types.ts';
 import { haveUpgraded } from '../upgraded.ts';
 import { isSound } from './serving-dynos.ts';
-import { liveDynos, type LiveDyno } from '../peer/dynos/live-dynos.ts';
+import { liveDynos, type LiveDyno } from '../lib/reports/live-dynos.ts';
 import type { AnswerSight } from './judge/step-answers.ts';
 import { longStarts } from '../peer/dynos/long-starts.ts';
 import { LONG_START_MS } from '../dynos/life/timeouts.ts';

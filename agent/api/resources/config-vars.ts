@@ -15,7 +15,7 @@ import { releaseUuid } from '../../../src/api/ids.ts';
 import { readyFallback } from '../../../src/outcomes/records/fallback.ts';
 import { runningConfig } from '../../../src/ledger/traffic/addon-changes.ts';
 import { canaryRelease } from '../../../src/ledger/traffic/canary-dynos.ts';
-import { liveDynos } from '../../../src/peer/dynos/live-dynos.ts';
+import { liveDynos } from '../../../src/lib/reports/live-dynos.ts';
 import { withoutStandbys } from '../../../src/outcomes/serving-dynos.ts';
 
 export const configVarRoutes = [

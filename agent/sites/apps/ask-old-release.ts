@@ -4,7 +4,7 @@ import { hasAnswered, isChecked } from '../../../src/outcomes/records/must-answe
 import { outcomeOf } from '../../../src/outcomes/records/outcome-of.ts';
 import { writeAll, type OrderParts } from './parts.ts';
 import { isGoodAnswer } from '../../../src/lib/reports/answer-status.ts';
-import { liveDynos } from '../../../src/peer/dynos/live-dynos.ts';
+import { liveDynos } from '../../../src/lib/reports/live-dynos.ts';
 
 /**
  * Errors count only after a good answer, and a release from before `check-releases` was never asked for one. The next

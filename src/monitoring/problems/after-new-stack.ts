@@ -7,7 +7,7 @@ import { incidentsIn } from '../../ledger/events/incidents-in.ts';
 import { newestReleases } from '../../ledger/releases/release-history.ts';
 import type { View } from '../../ledger/view.ts';
 import { SUSPECTED_MS } from '../../outcomes/limits.ts';
-import { liveDynos } from '../../peer/dynos/live-dynos.ts';
+import { liveDynos } from '../../lib/reports/live-dynos.ts';
 import type { Problem } from './problem-types.ts';
 import type { OwnSight } from './sight.ts';
 

@@ -1,5 +1,5 @@
 /* How each process type behaved just before a release. A new dyno is not to blame for doing the same. */
-import { liveDynos, type LiveDyno } from '../../peer/dynos/live-dynos.ts';
+import { liveDynos, type LiveDyno } from '../../lib/reports/live-dynos.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
 import { standingOf } from '../records/standing.ts';
 import type { AnswerSight } from './step-answers.ts';

@@ -1,6 +1,6 @@
 /* Counts a release's crashes once it is live. They cause a warning, or send a new worker back if it never stays up. */
 import { CRASHES_FORGIVEN_MS } from '../../lib/limits/crashes.ts';
-import { liveDynos, type LiveDyno } from '../../peer/dynos/live-dynos.ts';
+import { liveDynos, type LiveDyno } from '../../lib/reports/live-dynos.ts';
 import { CRASHES_FINAL, WORKER_PROVEN_MS } from '../limits.ts';
 import { endangersData, fallbackOf, isConfigChange } from '../records/fallback.ts';
 import { wantedFormation } from '../records/outcome-of.ts';

@@ -7,7 +7,7 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import { newestReleases } from '../../ledger/releases/release-history.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import { SILENCE } from '../../lib/reports/answer-status.ts';
-import { liveDynos, type LiveDyno } from '../../peer/dynos/live-dynos.ts';
+import { liveDynos, type LiveDyno } from '../../lib/reports/live-dynos.ts';
 import { failsToo, mayBeExcused, NOT_READY } from '../answers.ts';
 import { fallbackOf } from '../records/fallback.ts';
 import { aftermathOf } from '../records/standing.ts';

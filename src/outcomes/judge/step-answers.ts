@@ -30,7 +30,7 @@ import {
   type Visits,
 } from './visits.ts';
 import { describeAnswer, isGoodAnswer } from '../../lib/reports/answer-status.ts';
-import { liveDynos } from '../../peer/dynos/live-dynos.ts';
+import { liveDynos } from '../../lib/reports/live-dynos.ts';
 import { plainLine } from '../../lib/text/plain-text.ts';
 import { withoutStandbys } from '../serving-dynos.ts';
 import { aftermathOf, standingOf } from '../records/standing.ts';

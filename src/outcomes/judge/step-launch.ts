@@ -36,7 +36,7 @@ import { holdOf, lastLaunch } from '../records/standing.ts';
 import { fallbackOf, readyFallback } from '../records/fallback.ts';
 import { asksNewDynos, hasAnswered } from '../records/must-answer.ts';
 import { planHold } from '../rule.ts';
-import { liveDynos } from '../../peer/dynos/live-dynos.ts';
+import { liveDynos } from '../../lib/reports/live-dynos.ts';
 import { beginRetry, lacksService, stepRetry, type Retry } from './step-retry.ts';
 import type { WantedSlot } from '../../dynos/placement/types.ts';
 import { runsAsInDocker } from '../../dynos/life/runs-as-in-docker.ts';

@@ -15,7 +15,7 @@ import { isKithServer, isOpen } from '../../lib/databases/servers.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
 import { isGoodAnswer } from '../../lib/reports/answer-status.ts';
 import { othersOf } from '../../peer/updates/return-guards.ts';
-import { liveDynos, type LiveDyno } from '../../peer/dynos/live-dynos.ts';
+import { liveDynos, type LiveDyno } from '../../lib/reports/live-dynos.ts';
 import type { AnswerSight, Question, Reply } from './step-answers.ts';
 import { outcomeOf } from '../records/outcome-of.ts';
 

@@ -7,7 +7,7 @@ import type { View } from '../../ledger/view.ts';
 import { knownSlots } from '../../dynos/placement/wanted.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import { withoutStandbys } from '../../outcomes/serving-dynos.ts';
-import { liveDynos } from './live-dynos.ts';
+import { liveDynos } from '../../lib/reports/live-dynos.ts';
 
 /** The dynos' resources with the marks `standby` and `outdated`. A restart or setting makes no release, so clients cannot tell. */
 export function shownDynos(

@@ -15,7 +15,7 @@ import { isKithServer, isOpen, serverKind, serverVolume } from '../../lib/databa
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import { dynoFacts } from '../facts/dyno-facts.ts';
-import { liveDynos } from './live-dynos.ts';
+import { liveDynos } from '../../lib/reports/live-dynos.ts';
 import { peerStatusesIn } from '../peer-statuses.ts';
 import type { PeerState } from '../state.ts';
 import { othersOf } from '../updates/return-guards.ts';

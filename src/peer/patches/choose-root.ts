@@ -11,7 +11,7 @@ import { slugOn } from '../../ledger/releases/variants.ts';
 import type { View } from '../../ledger/view.ts';
 import type { adoptLife } from '../../dynos/life/life.ts';
 import { factsOf } from '../facts/ask-facts.ts';
-import { liveDynos, type LiveDyno } from '../dynos/live-dynos.ts';
+import { liveDynos, type LiveDyno } from '../../lib/reports/live-dynos.ts';
 import { peerStatusesIn } from '../peer-statuses.ts';
 import type { PeerState } from '../state.ts';
 

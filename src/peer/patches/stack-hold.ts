@@ -8,7 +8,7 @@ import type { View } from '../../ledger/view.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
 import { processHealth } from '../../monitoring/metrics/process-health.ts';
 import { liveFacts } from '../../monitoring/problems/sight.ts';
-import { liveDynos } from '../dynos/live-dynos.ts';
+import { liveDynos } from '../../lib/reports/live-dynos.ts';
 import { archOfKey } from '../../stacks.ts';
 import { appsBehind, type StackHoldResource } from '../../api/hosts/kith-stack.ts';
 

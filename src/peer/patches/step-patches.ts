@@ -30,7 +30,7 @@ import { haveUpgraded } from '../../upgraded.ts';
 import { mayCycle } from '../dynos/cycling-part.ts';
 import { whyOutdated } from '../dynos/outdated-part.ts';
 import { dynoFacts } from '../facts/dyno-facts.ts';
-import { liveDynos, type LiveDyno } from '../dynos/live-dynos.ts';
+import { liveDynos, type LiveDyno } from '../../lib/reports/live-dynos.ts';
 import { peerStatusesIn } from '../peer-statuses.ts';
 import type { PeerState } from '../state.ts';
 import { awaitsFollower, choiceAt, choiceHere, isAvailable, onEachRoot } from './choose-root.ts';

@@ -2,7 +2,7 @@ import type { DynoFact } from '../../facts.ts';
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
+import { dynosByApp } from './dynos-by-app.ts';
 
 export type LiveDyno = DynoFact & { readonly peer: PeerId };
 
