@@ -223,14 +223,12 @@ test('within the core, only the folders that combine the others may import them 
     'src/deploys/stack',
     'src/deploys/variants',
   ]);
-  const isRecord = (file: string): boolean => /^src\/outcomes\/(?:records\/|limits\.ts)/.test(file);
   // An office stores these parts of its orders in ops.
   const stored = /^src\/sites\/(?:apps\/app-settings|files\/shipment|upgrades\/upgrade-part)\.ts$/;
   const wrong = ownImports('src/**/*.ts').filter(([from, to]) => {
-    // The fold uses the records of outcomes, so they count as a part of the ledger.
-    const [a, b] = [isRecord(from) ? 'src/ledger' : folderOf(from), folderOf(to)];
+    const [a, b] = [folderOf(from), folderOf(to)];
     if (a === b || wiring.has(a) || b.endsWith('.ts') || isShared(b)) return false;
-    return a === 'src/ledger' ? !stored.test(to) && !isRecord(to) : !open.has(b);
+    return a === 'src/ledger' ? !stored.test(to) && to !== 'src/outcomes/limits.ts' : !open.has(b);
   });
   expect(wrong.filter(([, to]) => !to.endsWith('types.ts') && !to.endsWith('/ip-address.ts'))).toEqual([]);
 });

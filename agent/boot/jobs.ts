@@ -1,4 +1,4 @@
-import { releaseOfData } from '../../src/outcomes/records/resumed.ts';
+import { releaseOfData } from '../../src/ledger/outcomes/resumed.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { DynoId, PeerId } from '../../src/ids.ts';
 import type { OneOff, PeerStatus } from '../../src/interfaces/local-peer.ts';

@@ -1,5 +1,5 @@
 import { randomBytes, randomUUID } from 'node:crypto';
-import { releaseOfData } from '../../src/outcomes/records/resumed.ts';
+import { releaseOfData } from '../../src/ledger/outcomes/resumed.ts';
 import type { Duplex, Readable } from 'node:stream';
 import { notFound, PlatformError } from '../../src/errors.ts';
 import { versionOf } from '../../src/hosts/deltas/delta.ts';

@@ -11,7 +11,7 @@ import type { DynoId, JobId } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { DynoRuntimeEvent } from '../../src/interfaces/runtime.ts';
-import { standingOf } from '../../src/outcomes/records/standing.ts';
+import { standingOf } from '../../src/ledger/outcomes/standing.ts';
 import { ownLimitsOf, type OwnLimits } from '../../src/lib/limits/own-limits.ts';
 import { isTestDyno } from '../../src/lib/names/test-dyno.ts';
 import { LINES_MAX, type EndingNote } from '../../src/monitoring/endings/ending.ts';

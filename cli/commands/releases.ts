@@ -5,7 +5,7 @@ import { parseCount } from '../lib/line/parse-count.ts';
 import { newestVersions, releaseName } from '../lib/deploys/releases.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import { formatMoment } from '../lib/print/time.ts';
-import { hasErrors } from '../../src/outcomes/records/has-errors.ts';
+import { hasErrors } from '../../src/ledger/outcomes/has-errors.ts';
 import { notableReleases, warnOfFailure } from '../lib/deploys/serving-release.ts';
 
 export default defineCommand({

@@ -2,8 +2,8 @@
 import type { App } from '../ledger/apps/app-types.ts';
 import type { Release } from '../ledger/releases/release-types.ts';
 import { isGoodAnswer, REDIRECT_LOOP, SILENCE } from '../lib/reports/answer-status.ts';
-import { endangersData, fallbackOf, isConfigChange, ownersChanges } from './records/fallback.ts';
-import { outcomeOf } from './records/outcome-of.ts';
+import { endangersData, fallbackOf, isConfigChange, ownersChanges } from '../ledger/outcomes/fallback.ts';
+import { outcomeOf } from '../ledger/outcomes/outcome-of.ts';
 import { newestReleases } from '../ledger/releases/release-history.ts';
 
 /** Older releases are on disk. */

@@ -10,7 +10,7 @@ import { FORMAT_WITH_SAFE_DEFAULTS } from '../ledger/format.ts';
 import type { View } from '../ledger/view.ts';
 import { DISPOSABLE_VAR } from '../lib/reports/unkept-data.ts';
 import { visibleText } from '../lib/text/visible-text.ts';
-import { releaseOfType } from './records/resumed.ts';
+import { releaseOfType } from '../ledger/outcomes/resumed.ts';
 import { haveUpgraded } from '../upgraded.ts';
 
 type Apps = Pick<View, 'apps'>;

@@ -2,10 +2,10 @@
  * The rule for a release that does not work. The owner's last word wins.
  *
  * 1. Bad code. If new code cannot stay up, or fails where the old code answers well, the last live code runs again
- *    (`records/fallback.ts`). It never runs on files that newer code may have changed. A process type that the owner
- *    has scaled to zero comes back only with the newest release (`records/resumed.ts`).
+ *    (`src/ledger/outcomes/fallback.ts`). It never runs on files that newer code may have changed. A process type that the owner
+ *    has scaled to zero comes back only with the newest release (`src/ledger/outcomes/resumed.ts`).
  * 2. A var reaches the code that serves, without that code's release command. Code that is held back still gets its
- *    try with the var (`records/stand-in.ts`).
+ *    try with the var (`src/ledger/outcomes/stand-in.ts`).
  * 3. Web decides about new config. In an app without it, any type that stays up does. If it cannot stay up, or fails
  *    where the old config answers well, the old config serves on. If it works, no type goes back. A 503 after a change
  *    of config is the owner's order, except in a rollout to sites (`answers.ts`). Add-ons' vars are always current.
@@ -14,19 +14,24 @@
  *    (`judge/late-crashes.ts`). One that ends with status 0, as the old one did, has not failed (`judge/habits.ts`).
  * 5. Kith tells the rest, with the command that overrules it or goes back (`judge/aftermath.ts`).
  *
- * One peer gathers the evidence (`judge/step-launch.ts`), this file decides what follows from a failure, and `records/`
- * reads the result from the ledger. `limits.ts` has the numbers, also for stack patches, updates and sites.
+ * One peer gathers the evidence (`judge/step-launch.ts`), this file decides what follows from a failure, and
+ * `src/ledger/outcomes/` records the result. `limits.ts` has the numbers, also for stack patches, updates and sites.
  */
 import { misfitOf } from '../dynos/placement/eligible.ts';
 import type { WantedSlot } from '../dynos/placement/types.ts';
 import { knownSlots } from '../dynos/placement/wanted.ts';
 import { FORMAT_WITH_FALLBACKS } from '../ledger/format.ts';
 import { isInReach } from '../ledger/reach.ts';
-import { endangersData, fallbackOf, isConfigChange, withFallbackCurrent } from './records/fallback.ts';
-import { isHeldForErrors, servesWeb } from './records/must-answer.ts';
-import { wantedFormation, outcomeOf } from './records/outcome-of.ts';
-import type { Failure, Hold } from './records/outcome-types.ts';
-import { holdOf, standingOf } from './records/standing.ts';
+import {
+  endangersData,
+  fallbackOf,
+  isConfigChange,
+  withFallbackCurrent,
+} from '../ledger/outcomes/fallback.ts';
+import { isHeldForErrors, servesWeb } from '../ledger/outcomes/must-answer.ts';
+import { wantedFormation, outcomeOf } from '../ledger/outcomes/outcome-of.ts';
+import type { Failure, Hold } from '../ledger/outcomes/outcome-types.ts';
+import { holdOf, standingOf } from '../ledger/outcomes/standing.ts';
 import type { Release } from '../ledger/releases/release-types.ts';
 import { haveUpgraded } from '../upgraded.ts';
 import { isSound } from './serving-dynos.ts';
@@ -36,7 +41,7 @@ import { longStarts } from '../peer/dynos/long-starts.ts';
 import { LONG_START_MS } from '../dynos/life/timeouts.ts';
 import { DOUBT_FACTOR, ROUNDS_MAX } from './limits.ts';
 import type { Habits } from './judge/habits.ts';
-import { isBarred } from './records/resumed.ts';
+import { isBarred } from '../ledger/outcomes/resumed.ts';
 
 /** How long a failed worker's record waits for the web dynos to show whether they work. */
 const WAIT_MS_MAX = 5 * 60_000;

@@ -3,12 +3,12 @@ import { knownSlots } from '../dynos/placement/wanted.ts';
 import type { DynoFact } from '../facts.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import { currentRelease } from '../ledger/releases/current-release.ts';
-import { readyFallback } from './records/fallback.ts';
-import { asksNewDynos } from './records/must-answer.ts';
+import { readyFallback } from '../ledger/outcomes/fallback.ts';
+import { asksNewDynos } from '../ledger/outcomes/must-answer.ts';
 import { isCanaryIndex } from '../ledger/traffic/canary-dynos.ts';
 import type { View } from '../ledger/view.ts';
 import type { Release } from '../ledger/releases/release-types.ts';
-import { holdOf, standingOf } from './records/standing.ts';
+import { holdOf, standingOf } from '../ledger/outcomes/standing.ts';
 
 export type WebDyno = Pick<DynoFact, 'index' | 'release' | 'phase' | 'crashes' | 'answer'>;
 

@@ -13,7 +13,7 @@ import { applyOps, emptyFold } from '../../src/ledger/fold.ts';
 import { exposedSecrets } from '../../src/ledger/thefts/exposed-secrets.ts';
 import { mayReplace } from '../../src/ledger/thefts/exposed.ts';
 import { appId, clusterWithApp, refusal, slugOf, sync, TestPeer } from './builders.ts';
-import type { Launch } from '../../src/outcomes/records/outcome-types.ts';
+import type { Launch } from '../../src/ledger/outcomes/outcome-types.ts';
 
 type Four = [TestPeer, TestPeer, TestPeer, TestPeer];
 

@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
 import { STEADY_MS } from '../../src/outcomes/limits.ts';
 import type { AppId } from '../../src/ids.ts';
-import { releaseOfDuty } from '../../src/outcomes/records/launch-duties.ts';
-import { outcomeOf } from '../../src/outcomes/records/outcome-of.ts';
+import { releaseOfDuty } from '../../src/ledger/outcomes/launch-duties.ts';
+import { outcomeOf } from '../../src/ledger/outcomes/outcome-of.ts';
 import { newestReleases } from '../../src/ledger/releases/release-history.ts';
 import type { Release } from '../../src/ledger/releases/release-types.ts';
 import {

@@ -4,7 +4,7 @@ import type { ProcessType } from '../../src/ids.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { judgeAnswers, NO_ANSWERS } from '../../src/outcomes/judge/step-answers.ts';
 import { releaseProblems } from '../../src/monitoring/problems/checks/work.ts';
-import { warningOf } from '../../src/outcomes/records/outcome-of.ts';
+import { warningOf } from '../../src/ledger/outcomes/outcome-of.ts';
 import { OutcomeStage } from './outcome-stage.ts';
 import { SILENCE } from '../../src/lib/reports/answer-status.ts';
 

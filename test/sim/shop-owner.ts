@@ -9,7 +9,7 @@ import { newestReleases } from '../../src/ledger/releases/release-history.ts';
 import type { Release } from '../../src/ledger/releases/release-types.ts';
 import { isTestDyno } from '../../src/lib/names/test-dyno.ts';
 import { releaseProblems } from '../../src/monitoring/problems/checks/work.ts';
-import { holdOf, standingOf } from '../../src/outcomes/records/standing.ts';
+import { holdOf, standingOf } from '../../src/ledger/outcomes/standing.ts';
 import { FLAWS, MODES, SUBTLE_FLAWS, type FallbackStage } from './fallback-stage.ts';
 import type { Random } from './random.ts';
 import type { SimPeer } from './sim-peer.ts';

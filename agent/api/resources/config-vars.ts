@@ -12,7 +12,7 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { unusedChanges, type ConfigInUseResource } from '../../../src/api/deploys/config-in-use.ts';
 import { releaseUuid } from '../../../src/api/ids.ts';
-import { readyFallback } from '../../../src/outcomes/records/fallback.ts';
+import { readyFallback } from '../../../src/ledger/outcomes/fallback.ts';
 import { runningConfig } from '../../../src/ledger/traffic/addon-changes.ts';
 import { canaryRelease } from '../../../src/ledger/traffic/canary-dynos.ts';
 import { liveDynos } from '../../../src/lib/reports/live-dynos.ts';

@@ -30,7 +30,7 @@ import { quantityOf } from '../../../src/ledger/apps/placement-rules.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
 import { runsWithoutItsJobs } from '../../../src/ledger/jobs/jobs-of.ts';
 import { declaredVolumes } from '../../../src/ledger/volumes/declared-volume.ts';
-import { heldRelease } from '../../../src/outcomes/records/fallback.ts';
+import { heldRelease } from '../../../src/ledger/outcomes/fallback.ts';
 import { haveUpgraded } from '../../../src/upgraded.ts';
 import { idleSize } from '../../../src/api/idle-settings.ts';
 import { mustStrandNoFiles } from '../../../src/outcomes/declared-files.ts';

@@ -19,7 +19,7 @@ import { mustFindRelease } from '../../../src/api/deploys/release.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { FORMAT_WITH_FALLBACKS } from '../../../src/ledger/format.ts';
-import { hasSameCode } from '../../../src/outcomes/records/fallback.ts';
+import { hasSameCode } from '../../../src/ledger/outcomes/fallback.ts';
 
 export const promotionRoutes = [
   route(promotionEndpoints.create, create),

@@ -7,7 +7,7 @@ import { releaseEndpoints, steadinessQuery } from '../../../src/api/endpoints/re
 import { releaseUuid } from '../../../src/api/ids.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import { STEADY_MS } from '../../../src/outcomes/limits.ts';
-import { outcomeOf } from '../../../src/outcomes/records/outcome-of.ts';
+import { outcomeOf } from '../../../src/ledger/outcomes/outcome-of.ts';
 import { shownDynos } from '../../../src/peer/dynos/shown-dynos.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';

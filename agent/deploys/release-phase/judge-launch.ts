@@ -2,8 +2,8 @@ import type { AppId, DynoId, PeerId } from '../../../src/ids.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { Logs } from '../../../src/interfaces/logs.ts';
 import type { Duty } from '../../../src/ledger/duty.ts';
-import { releaseOfDuty } from '../../../src/outcomes/records/launch-duties.ts';
-import { outcomeOf } from '../../../src/outcomes/records/outcome-of.ts';
+import { releaseOfDuty } from '../../../src/ledger/outcomes/launch-duties.ts';
+import { outcomeOf } from '../../../src/ledger/outcomes/outcome-of.ts';
 import type { Question, Reply } from '../../../src/outcomes/judge/step-answers.ts';
 import {
   beginWatch,

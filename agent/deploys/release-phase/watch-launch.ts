@@ -21,7 +21,7 @@ import type { PushedRelease, Releases } from '../../../src/interfaces/releases.t
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Release } from '../../../src/ledger/releases/release-types.ts';
 import { newestReleases } from '../../../src/ledger/releases/release-history.ts';
-import { servesWeb } from '../../../src/outcomes/records/must-answer.ts';
+import { servesWeb } from '../../../src/ledger/outcomes/must-answer.ts';
 import {
   endedResources,
   releaseDataLines,

@@ -14,7 +14,7 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { scheduledCopy } from '../../../src/ledger/backups/copies.ts';
 import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
 import type { Command } from '../../../src/ledger/command.ts';
-import { releaseOfData } from '../../../src/outcomes/records/resumed.ts';
+import { releaseOfData } from '../../../src/ledger/outcomes/resumed.ts';
 import type { PointJob, SavedApp } from '../../../src/ledger/restore-points/point-types.ts';
 import { findPoint, runningJob } from '../../../src/ledger/restore-points/points.ts';
 import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';

@@ -1,7 +1,7 @@
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
-import { hasAnswered, isChecked } from '../../../src/outcomes/records/must-answer.ts';
-import { outcomeOf } from '../../../src/outcomes/records/outcome-of.ts';
+import { hasAnswered, isChecked } from '../../../src/ledger/outcomes/must-answer.ts';
+import { outcomeOf } from '../../../src/ledger/outcomes/outcome-of.ts';
 import { writeAll, type OrderParts } from './parts.ts';
 import { isGoodAnswer } from '../../../src/lib/reports/answer-status.ts';
 import { liveDynos } from '../../../src/lib/reports/live-dynos.ts';

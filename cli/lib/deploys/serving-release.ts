@@ -4,7 +4,7 @@ import { describeFallback } from '../../../src/api/deploys/describe-fallback.ts'
 import type { ReleaseResource } from '../../../src/api/deploys/release.ts';
 import { describeWarning } from '../../../src/api/deploys/verdict.ts';
 import type { DynoResource } from '../../../src/api/dynos/dyno.ts';
-import { describeErrors, hasErrors } from '../../../src/outcomes/records/has-errors.ts';
+import { describeErrors, hasErrors } from '../../../src/ledger/outcomes/has-errors.ts';
 import type { Context } from '../line/context.ts';
 import type { Screen } from '../print/screen.ts';
 import { newestReleases, releaseName } from './releases.ts';

@@ -1,11 +1,11 @@
 import type { App } from '../../ledger/apps/app-types.ts';
-import { endangersData, fallbackOf, hasSameCode, heldRelease } from '../../outcomes/records/fallback.ts';
+import { endangersData, fallbackOf, hasSameCode, heldRelease } from '../../ledger/outcomes/fallback.ts';
 import { currentRelease } from '../../ledger/releases/current-release.ts';
-import { barredTypes } from '../../outcomes/records/resumed.ts';
-import { holdOf, standingOf } from '../../outcomes/records/standing.ts';
+import { barredTypes } from '../../ledger/outcomes/resumed.ts';
+import { holdOf, standingOf } from '../../ledger/outcomes/standing.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import { releaseUuid } from '../ids.ts';
-import { isUndeployed } from '../../outcomes/records/is-undeployed.ts';
+import { isUndeployed } from '../../ledger/outcomes/is-undeployed.ts';
 
 export type FallbackResource = {
   readonly id: string;

@@ -5,7 +5,7 @@ import { startLimitMs } from '../../ledger/health-checks/start-limit.ts';
 import { checksOf } from '../../ledger/health-checks/checks-of.ts';
 import { describeCanary } from './describe-canary.ts';
 import { canaryResource } from './traffic.ts';
-import { wantedFormation } from '../../outcomes/records/outcome-of.ts';
+import { wantedFormation } from '../../ledger/outcomes/outcome-of.ts';
 import { checkFailure, describeCrash } from '../../outcomes/judge/hopeless-dynos.ts';
 import type { ProcessType } from '../../ids.ts';
 import { describeVerdict, OUTCOME_MS_MAX, type Verdict } from './verdict.ts';

@@ -11,14 +11,14 @@ import { releaseUuid } from '../ids.ts';
 import { slugIdOf } from './slug.ts';
 import { isoTime } from '../time.ts';
 import { compareReleases, newestReleases } from '../../ledger/releases/release-history.ts';
-import { outcomeOf, warningOf } from '../../outcomes/records/outcome-of.ts';
-import type { Outcome } from '../../outcomes/records/outcome-types.ts';
-import { awaitsAnswer } from '../../outcomes/records/must-answer.ts';
+import { outcomeOf, warningOf } from '../../ledger/outcomes/outcome-of.ts';
+import type { Outcome } from '../../ledger/outcomes/outcome-types.ts';
+import { awaitsAnswer } from '../../ledger/outcomes/must-answer.ts';
 import { officeLabelsOf } from '../../sites/apps/deployed.ts';
 import { fallbackFields, type FallbackResource } from './fallback.ts';
-import { isUndeployed } from '../../outcomes/records/is-undeployed.ts';
-import { holdOf, standingOf } from '../../outcomes/records/standing.ts';
-import { servesInstead } from '../../outcomes/records/fallback.ts';
+import { isUndeployed } from '../../ledger/outcomes/is-undeployed.ts';
+import { holdOf, standingOf } from '../../ledger/outcomes/standing.ts';
+import { servesInstead } from '../../ledger/outcomes/fallback.ts';
 
 export type ReleaseResource = {
   readonly id: string;

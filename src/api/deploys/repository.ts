@@ -10,7 +10,7 @@ import { isLocalUser } from '../../ledger/access/permissions.ts';
 import { appRef, type AppRef } from '../app.ts';
 import { isoTime } from '../time.ts';
 import { nameApp } from '../../lib/text/name-app.ts';
-import type { Outcome } from '../../outcomes/records/outcome-types.ts';
+import type { Outcome } from '../../ledger/outcomes/outcome-types.ts';
 import { shownDeploy, type ShownDeploy } from '../../ledger/repositories/shown-deploy.ts';
 import type { FoundRepository } from '../../ledger/repositories/repository-duties.ts';
 import { currentRelease } from '../../ledger/releases/current-release.ts';

@@ -6,8 +6,8 @@ import {
   type Steadiness,
   type SteadyGoal,
 } from '../../outcomes/judge/steadiness.ts';
-import { hasErrors } from '../../outcomes/records/has-errors.ts';
-import type { Outcome } from '../../outcomes/records/outcome-types.ts';
+import { hasErrors } from '../../ledger/outcomes/has-errors.ts';
+import type { Outcome } from '../../ledger/outcomes/outcome-types.ts';
 import type { DynoResource } from '../dynos/dyno.ts';
 import type { FormationResource } from '../dynos/formation.ts';
 

@@ -2,7 +2,7 @@
  * Reads the recorded outcome for everything that waits for a release. A push looks at each change of the ledger
  * (`agent/deploys/release-phase/watch-launch.ts`), and the CLI polls (`cli/lib/deploys/push/wait-for-release.ts`).
  */
-import { describeErrors, hasErrors } from '../../outcomes/records/has-errors.ts';
+import { describeErrors, hasErrors } from '../../ledger/outcomes/has-errors.ts';
 import type { DynoResource } from '../dynos/dyno.ts';
 import { describeFallback } from './describe-fallback.ts';
 import type { ReleaseResource } from './release.ts';

@@ -5,7 +5,7 @@ import type { OpId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { backupSubjectText, backupTargetText } from '../../ledger/backups/describe-backup.ts';
 import type { Entry, Word } from '../../ledger/events/event-types.ts';
-import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
+import { outcomeOf } from '../../ledger/outcomes/outcome-of.ts';
 import { releasesOfOps } from '../../ledger/releases/release-history.ts';
 import type { View } from '../../ledger/view.ts';
 import { lostSpanText } from '../../ledger/events/lost-writes.ts';

@@ -3,7 +3,7 @@ import type { DynoResource } from '../dynos/dyno.ts';
 import type { FormationResource } from '../dynos/formation.ts';
 import type { PeerResource } from '../hosts/peer.ts';
 import type { TypeMounts } from '../dynos/type-mounts.ts';
-import type { Outcome } from '../../outcomes/records/outcome-types.ts';
+import type { Outcome } from '../../ledger/outcomes/outcome-types.ts';
 import type { FallbackResource } from '../deploys/fallback.ts';
 import type { ProblemResource } from '../../monitoring/problems/problem-types.ts';
 

@@ -7,12 +7,12 @@ import type { View } from '../../ledger/view.ts';
 import { releaseUuid, uuidOf } from '../ids.ts';
 import { isoTime } from '../time.ts';
 import { newestReleases, releasesOfOps, compareReleases } from '../../ledger/releases/release-history.ts';
-import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
-import type { Outcome } from '../../outcomes/records/outcome-types.ts';
-import { isUndeployed, servesWithErrors } from '../../outcomes/records/is-undeployed.ts';
+import { outcomeOf } from '../../ledger/outcomes/outcome-of.ts';
+import type { Outcome } from '../../ledger/outcomes/outcome-types.ts';
+import { isUndeployed, servesWithErrors } from '../../ledger/outcomes/is-undeployed.ts';
 import { isAllOrNothing } from '../../ledger/releases/release-status.ts';
 import { slugKey } from '../../ledger/releases/type-images.ts';
-import { hasSameCode } from '../../outcomes/records/fallback.ts';
+import { hasSameCode } from '../../ledger/outcomes/fallback.ts';
 
 export type PromotionStatus = 'pending' | 'completed';
 

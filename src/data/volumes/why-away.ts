@@ -6,7 +6,7 @@ import type { AppId, PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { FORMAT_WITH_HOMES } from '../../ledger/format.ts';
-import { newestOutcome } from '../../outcomes/records/outcome-of.ts';
+import { newestOutcome } from '../../ledger/outcomes/outcome-of.ts';
 import type { View } from '../../ledger/view.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import { homeOf } from '../../ledger/volumes/home-of.ts';

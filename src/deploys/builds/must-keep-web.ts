@@ -1,8 +1,8 @@
 import { PlatformError } from '../../errors.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { currentRelease } from '../../ledger/releases/current-release.ts';
-import { servesWeb } from '../../outcomes/records/must-answer.ts';
-import { standingOf } from '../../outcomes/records/standing.ts';
+import { servesWeb } from '../../ledger/outcomes/must-answer.ts';
+import { standingOf } from '../../ledger/outcomes/standing.ts';
 import type { SlugRef } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
 

@@ -5,7 +5,7 @@ import { isOnTrial, isRestoring } from '../../ledger/images/image-trial.ts';
 import { runningImage } from '../../ledger/images/running-image.ts';
 import type { View } from '../../ledger/view.ts';
 import { boundHosts } from './image-hosts.ts';
-import { heldRelease } from '../../outcomes/records/fallback.ts';
+import { heldRelease } from '../../ledger/outcomes/fallback.ts';
 import { currentRelease } from '../../ledger/releases/current-release.ts';
 
 /**

@@ -28,7 +28,7 @@ import { DEFAULT_STACK, findStack, isOwnStack, runsStack } from '../../stacks.ts
 import { olderMembers } from '../../upgraded.ts';
 import { ONE_ARCHITECTURE } from '../../lib/settings/one-architecture.ts';
 import { runsOnlyImages } from '../stack/stack-order.ts';
-import { retriedRelease } from '../../outcomes/records/fallback.ts';
+import { retriedRelease } from '../../ledger/outcomes/fallback.ts';
 import { isScratchApp } from '../../lib/names/scratch-app.ts';
 
 // A rollback or promotion reuses its slug's variants, and the release command does not run again. A pull takes the

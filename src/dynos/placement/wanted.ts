@@ -24,7 +24,7 @@ import { replicatedFor } from '../../ledger/volumes/roles.ts';
 import { seatSlots } from './seat-slots.ts';
 import { sidecarsOf, takesHostPort, withNetwork } from './shared-networks.ts';
 import { sidecarTypes } from '../../ledger/containers/network-mode.ts';
-import { releaseOfType } from '../../outcomes/records/resumed.ts';
+import { releaseOfType } from '../../ledger/outcomes/resumed.ts';
 import { variantsOf } from '../../ledger/releases/variants.ts';
 import { SERVER_TYPE, servesOneAddon, soleReservationMiB } from '../../lib/databases/servers.ts';
 import { awaitsData } from '../../ledger/apps/trash/awaited-data.ts';
@@ -33,8 +33,8 @@ import {
   retriedRelease,
   stopsOldDynos,
   withFallbackCurrent,
-} from '../../outcomes/records/fallback.ts';
-import { holdOf } from '../../outcomes/records/standing.ts';
+} from '../../ledger/outcomes/fallback.ts';
+import { holdOf } from '../../ledger/outcomes/standing.ts';
 import { TEST_INDEX } from '../../lib/names/test-dyno.ts';
 import { slugTimeoutsOf } from '../../ledger/containers/slug-timeouts.ts';
 import { slugPortOf } from '../../ledger/containers/slug-port.ts';

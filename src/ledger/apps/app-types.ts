@@ -204,7 +204,7 @@ export type App = Traffic & {
    * A canary keeps an earlier one current, and so does `heldBack`. Null only before the first release.
    */
   readonly current: ReleaseId | null;
-  /** The release that would be current, but has failed or waits for a stand-in; see `src/outcomes/records/fallback.ts`. */
+  /** The release that would be current, but has failed or waits for a stand-in; see `src/ledger/outcomes/fallback.ts`. */
   readonly heldBack?: ReleaseId;
   /** The latest config, which the next release starts from. The running release may not have it yet. */
   readonly config: ReadonlyMap<string, ConfigWrite>;

@@ -21,7 +21,7 @@ import { isDatabasePath } from '../../lib/limits/mount-paths.ts';
 import { declaredVolumes } from '../volumes/declared-volume.ts';
 import { isFollowerIndex } from '../volumes/roles.ts';
 import { currentSlug, currentRelease } from '../releases/current-release.ts';
-import { endOfHold, newestNumber, resumedTypes } from '../../outcomes/records/resumed.ts';
+import { endOfHold, newestNumber, resumedTypes } from '../outcomes/resumed.ts';
 
 type Scale = Pick<FormationEntry, 'quantity' | 'size' | 'stopped' | 'beforeDeploy' | 'resumedAt'>;
 

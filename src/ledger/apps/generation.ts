@@ -6,7 +6,7 @@ import { settingMark } from '../health-checks/checks-of.ts';
 import { publishesOwnPort } from '../published-ports/inside-port.ts';
 import { addonMarks } from '../traffic/addon-changes.ts';
 import { isCanaryIndex } from '../traffic/canary-dynos.ts';
-import { releaseOfType } from '../../outcomes/records/resumed.ts';
+import { releaseOfType } from '../outcomes/resumed.ts';
 import { slugPortOf } from '../containers/slug-port.ts';
 
 /**

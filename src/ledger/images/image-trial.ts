@@ -1,6 +1,6 @@
 import type { App } from '../apps/app-types.ts';
 import type { Register } from '../register.ts';
-import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
+import { outcomeOf } from '../outcomes/outcome-of.ts';
 import type { Release } from '../releases/release-types.ts';
 import type { ImageTrial } from './image-types.ts';
 import { intendedRelease } from '../releases/current-release.ts';

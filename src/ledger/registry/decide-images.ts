@@ -1,6 +1,6 @@
 import { notFound, PlatformError } from '../../errors.ts';
 import { mustApp } from '../apps/decide-app.ts';
-import { isBehind } from '../../outcomes/records/fallback.ts';
+import { isBehind } from '../outcomes/fallback.ts';
 import type { CommandContext, CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';

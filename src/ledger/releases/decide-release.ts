@@ -18,13 +18,13 @@ import { releaseCommandOf } from './release-status.ts';
 import { deployDescription, mergeDescription, rollbackDescription } from './release-text.ts';
 import type { Release, SlugRef } from './release-types.ts';
 import { releaseDraft } from './release-draft.ts';
-import { configDrafts } from '../../outcomes/records/stand-in.ts';
+import { configDrafts } from '../outcomes/stand-in.ts';
 import { SLUGS_IN_REACH } from './recent.ts';
 import { isKithServer, PASSWORD_VAR, SERVER_KINDS } from '../../lib/databases/servers.ts';
 import { isExposed } from '../thefts/exposed.ts';
 import { runningJob } from '../restore-points/points.ts';
 import { isRestoring } from '../images/image-trial.ts';
-import { servesInstead } from '../../outcomes/records/fallback.ts';
+import { servesInstead } from '../outcomes/fallback.ts';
 
 type ConfigPatch = Readonly<Record<string, Sealed | null>>;
 

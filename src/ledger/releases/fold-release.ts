@@ -9,8 +9,8 @@ import { NO_PHASE, attemptsOf, isAllOrNothing, settlementOf, statusOf } from './
 import type { ReleasePhase } from './release-status.ts';
 import type { Release } from './release-types.ts';
 import { jobsSince } from '../jobs/jobs-of.ts';
-import { beginningOf } from '../../outcomes/records/beginning.ts';
-import { inheritedFallback } from '../../outcomes/records/standing.ts';
+import { beginningOf } from '../outcomes/beginning.ts';
+import { inheritedFallback } from '../outcomes/standing.ts';
 
 type ReleaseOp = Pick<OpOf<'release'>, 'id' | 'hlc' | 'parents' | 'body'>;
 type PhaseOp<Kind extends 'release.attempt' | 'release.settle' | 'release.outcome'> = Pick<

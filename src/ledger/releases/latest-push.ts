@@ -4,7 +4,7 @@ import type { Release, SlugRef } from './release-types.ts';
 import { newestReleases } from './release-history.ts';
 import { remembered } from '../../lib/collections/remembered.ts';
 import type { View } from '../view.ts';
-import { isUndeployed } from '../../outcomes/records/is-undeployed.ts';
+import { isUndeployed } from '../outcomes/is-undeployed.ts';
 
 /** Garbage collection asks about every app, and the search may read from disk. */
 const found = new WeakMap<App['releases'], Release['slug']>();

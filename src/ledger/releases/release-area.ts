@@ -14,8 +14,8 @@ import {
   withVariant,
   withVariantAttempt,
 } from './recent.ts';
-import { recordOutcome } from '../../outcomes/records/decide-outcome.ts';
-import { launchDuties } from '../../outcomes/records/launch-duties.ts';
+import { recordOutcome } from '../outcomes/decide-outcome.ts';
+import { launchDuties } from '../outcomes/launch-duties.ts';
 import { givenField } from '../given.ts';
 
 export const releaseArea: Area<ReleaseBody, ReleaseCommand> = {

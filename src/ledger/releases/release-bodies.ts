@@ -21,7 +21,7 @@ import { jobSpec } from '../jobs/job-bodies.ts';
 import { imageOrigin } from '../images/image-bodies.ts';
 import type { ReleaseBody, SlugRef } from './release-types.ts';
 import { layoutFields } from '../apps/layout.ts';
-import { HOLD_STAGES } from '../../outcomes/records/outcome-types.ts';
+import { HOLD_STAGES } from '../outcomes/outcome-types.ts';
 import { given } from '../given.ts';
 
 const layers = z.array(z.object({ id: blob, bytes: count })).max(512);

@@ -5,7 +5,7 @@ import type { HealthCheck } from '../health-checks/check-types.ts';
 import type { ImageOrigin } from '../images/image-types.ts';
 import type { Hlc } from '../hlc.ts';
 import type { JobSpec } from '../jobs/job-types.ts';
-import type { Launch } from '../../outcomes/records/outcome-types.ts';
+import type { Launch } from '../outcomes/outcome-types.ts';
 import type { Layout } from '../apps/layout.ts';
 import type { Given } from '../given.ts';
 
@@ -153,7 +153,7 @@ export type ReleaseBody =
       readonly returnsTo?: ReleaseId;
       /** The release runs even if its dynos fail. */
       readonly isForced?: true;
-      /** The release runs this code, and passes the inherited slug on; see `src/outcomes/records/stand-in.ts`. */
+      /** The release runs this code, and passes the inherited slug on; see `src/ledger/outcomes/stand-in.ts`. */
       readonly standsIn?: StandIn;
       /** The release has the code and config of one that has just failed, so it is held back without a try. */
       readonly heldAs?: Launch;
@@ -300,7 +300,7 @@ export type Release = {
   readonly settled: ReleaseSettlement | null;
   /** Oldest first; read them with `outcomeOf`. Absent if an older agent made the release. */
   readonly launches?: readonly Launch[];
-  /** The last release before this one that served; see `src/outcomes/records/fallback.ts`. A forced release has none. */
+  /** The last release before this one that served; see `src/ledger/outcomes/fallback.ts`. A forced release has none. */
   readonly fallback?: ReleaseId;
   /** The target of a rollback. */
   readonly returnsTo?: ReleaseId;

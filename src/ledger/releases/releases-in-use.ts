@@ -1,8 +1,8 @@
 import type { App } from '../apps/app-types.ts';
 import { canaryRelease } from '../traffic/canary-dynos.ts';
 import { currentRelease } from './current-release.ts';
-import { readyFallback, retriedRelease } from '../../outcomes/records/fallback.ts';
-import { barredTypes, releaseOfType } from '../../outcomes/records/resumed.ts';
+import { readyFallback, retriedRelease } from '../outcomes/fallback.ts';
+import { barredTypes, releaseOfType } from '../outcomes/resumed.ts';
 import type { Release } from './release-types.ts';
 
 /** The releases whose dynos a host may have to start now, beginning with the current one. */

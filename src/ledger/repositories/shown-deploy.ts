@@ -1,10 +1,10 @@
 import { remembered } from '../../lib/collections/remembered.ts';
 import type { App } from '../apps/app-types.ts';
-import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
-import type { Outcome } from '../../outcomes/records/outcome-types.ts';
+import { outcomeOf } from '../outcomes/outcome-of.ts';
+import type { Outcome } from '../outcomes/outcome-types.ts';
 import { newestReleases } from '../releases/release-history.ts';
 import type { DeployReport, DeployStatus } from './repository-types.ts';
-import { servesWithErrors } from '../../outcomes/records/is-undeployed.ts';
+import { servesWithErrors } from '../outcomes/is-undeployed.ts';
 
 const REPLACED = 'Replaced before it was live';
 

@@ -12,8 +12,8 @@ import { isExposed, type Exposed } from './exposed.ts';
 import { isSameSealed } from '../same-sealed.ts';
 import { isOfficeTarget } from '../backups/backup-sites.ts';
 import { currentRelease } from '../releases/current-release.ts';
-import { readyFallback } from '../../outcomes/records/fallback.ts';
-import { newestOutcome } from '../../outcomes/records/outcome-of.ts';
+import { readyFallback } from '../outcomes/fallback.ts';
+import { newestOutcome } from '../outcomes/outcome-of.ts';
 import type { Release } from '../releases/release-types.ts';
 import { runningConfig } from '../traffic/addon-changes.ts';
 

@@ -8,7 +8,7 @@ import { digest } from '../codec.ts';
 import type { ConfigWrite, Release } from '../releases/release-types.ts';
 import { withUnsets } from '../releases/shared-config.ts';
 import { isSameSealed } from '../same-sealed.ts';
-import { readyFallback } from '../../outcomes/records/fallback.ts';
+import { readyFallback } from '../outcomes/fallback.ts';
 
 /** The vars that add-ons changed after this release. Empty unless it runs beside or in place of a later one. */
 function addonChanges(app: App, id: ReleaseId): readonly [string, ConfigWrite][] {

@@ -17,7 +17,7 @@ import { rollbackDescription } from '../releases/release-text.ts';
 import type { Release } from '../releases/release-types.ts';
 import { canaryObstacle, canaryRelease } from './canary-dynos.ts';
 import type { CanaryOrder } from './traffic-types.ts';
-import { standingOf } from '../../outcomes/records/standing.ts';
+import { standingOf } from '../outcomes/standing.ts';
 
 export function setCanary(
   fold: Fold,

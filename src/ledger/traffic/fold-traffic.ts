@@ -3,7 +3,7 @@ import type { Register } from '../register.ts';
 import { currentOf, type ReleaseGraph } from '../releases/fold-release.ts';
 import { isAllOrNothing } from '../releases/release-status.ts';
 import type { Canary, CanaryOrder } from './traffic-types.ts';
-import { runInstead } from '../../outcomes/records/standing.ts';
+import { runInstead } from '../outcomes/standing.ts';
 
 type CanaryState = { readonly canary: Register<CanaryOrder | null>; readonly releases: ReleaseGraph };
 

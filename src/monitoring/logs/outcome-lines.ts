@@ -1,7 +1,7 @@
 import type { App } from '../../ledger/apps/app-types.ts';
-import { endangersData, fallbackOf } from '../../outcomes/records/fallback.ts';
-import type { Hold, Launch } from '../../outcomes/records/outcome-types.ts';
-import { holdOf, holdRank, lastLaunch } from '../../outcomes/records/standing.ts';
+import { endangersData, fallbackOf } from '../../ledger/outcomes/fallback.ts';
+import type { Hold, Launch } from '../../ledger/outcomes/outcome-types.ts';
+import { holdOf, holdRank, lastLaunch } from '../../ledger/outcomes/standing.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 
 /** The log lines for a launch that was just recorded. Each stage of a hold repeats the failure, so they tell only news. */

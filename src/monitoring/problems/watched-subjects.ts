@@ -14,7 +14,7 @@ import type { View } from '../../ledger/view.ts';
 import { pointsOf, runningJob, unfinishedIn } from '../../ledger/restore-points/points.ts';
 import { keepsHistory } from '../../ledger/wal-history/history-duties.ts';
 import { jobsOf } from '../../ledger/jobs/jobs-of.ts';
-import { newestOutcome } from '../../outcomes/records/outcome-of.ts';
+import { newestOutcome } from '../../ledger/outcomes/outcome-of.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import { FLOOR_MIB } from '../../lib/limits/disk-need.ts';
 import { processHealth } from '../metrics/process-health.ts';

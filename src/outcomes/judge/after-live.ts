@@ -1,7 +1,7 @@
 /* Judges a release that is live: a worker can still send it back, and all else is only told. */
 import { dynoResource, runningDynos } from '../../api/dynos/dyno.ts';
-import type { Aftermath, Launch } from '../records/outcome-types.ts';
-import { aftermathOf, standingOf } from '../records/standing.ts';
+import type { Aftermath, Launch } from '../../ledger/outcomes/outcome-types.ts';
+import { aftermathOf, standingOf } from '../../ledger/outcomes/standing.ts';
 import { planHold } from '../rule.ts';
 import { nextAftermath } from './aftermath.ts';
 import type { Habits } from './habits.ts';

@@ -2,9 +2,9 @@
 import { FORMAT_WITH_LAST_WORD } from '../../ledger/format.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import { AFTERMATH_MS } from '../limits.ts';
-import { wantedFormation } from '../records/outcome-of.ts';
-import type { Aftermath, Warning } from '../records/outcome-types.ts';
-import { aftermathOf } from '../records/standing.ts';
+import { wantedFormation } from '../../ledger/outcomes/outcome-of.ts';
+import type { Aftermath, Warning } from '../../ledger/outcomes/outcome-types.ts';
+import { aftermathOf } from '../../ledger/outcomes/standing.ts';
 import type { AnswerSight } from './step-answers.ts';
 
 /** Visitors can begin and end a warning, and must not fill the ledger. */

@@ -1,7 +1,7 @@
 /* How each process type behaved just before a release. A new dyno is not to blame for doing the same. */
 import { liveDynos, type LiveDyno } from '../../lib/reports/live-dynos.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
-import { standingOf } from '../records/standing.ts';
+import { standingOf } from '../../ledger/outcomes/standing.ts';
 import type { AnswerSight } from './step-answers.ts';
 
 /** `ends`: it exits with status 0, and is started again. */

@@ -1,6 +1,6 @@
 import type { DynoResource } from '../../api/dynos/dyno.ts';
 import { isOlderOverdue } from '../../lib/reports/older-texts.ts';
-import type { Failure } from '../records/outcome-types.ts';
+import type { Failure } from '../../ledger/outcomes/outcome-types.ts';
 import { CRASHES_FINAL } from '../limits.ts';
 
 type LaunchDyno = Pick<

@@ -2,10 +2,10 @@
 import { CRASHES_FORGIVEN_MS } from '../../lib/limits/crashes.ts';
 import { liveDynos, type LiveDyno } from '../../lib/reports/live-dynos.ts';
 import { CRASHES_FINAL, WORKER_PROVEN_MS } from '../limits.ts';
-import { endangersData, fallbackOf, isConfigChange } from '../records/fallback.ts';
-import { wantedFormation } from '../records/outcome-of.ts';
-import type { Warning } from '../records/outcome-types.ts';
-import { isBarred } from '../records/resumed.ts';
+import { endangersData, fallbackOf, isConfigChange } from '../../ledger/outcomes/fallback.ts';
+import { wantedFormation } from '../../ledger/outcomes/outcome-of.ts';
+import type { Warning } from '../../ledger/outcomes/outcome-types.ts';
+import { isBarred } from '../../ledger/outcomes/resumed.ts';
 import type { Habits } from './habits.ts';
 import type { AnswerSight } from './step-answers.ts';
 import { lacksService } from './step-retry.ts';

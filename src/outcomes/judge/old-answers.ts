@@ -9,8 +9,8 @@ import type { Release } from '../../ledger/releases/release-types.ts';
 import { SILENCE } from '../../lib/reports/answer-status.ts';
 import { liveDynos, type LiveDyno } from '../../lib/reports/live-dynos.ts';
 import { failsToo, mayBeExcused, NOT_READY } from '../answers.ts';
-import { fallbackOf } from '../records/fallback.ts';
-import { aftermathOf } from '../records/standing.ts';
+import { fallbackOf } from '../../ledger/outcomes/fallback.ts';
+import { aftermathOf } from '../../ledger/outcomes/standing.ts';
 import { lastFrontStatus, type RouterLine } from './visits.ts';
 
 export type OldAnswers = {

@@ -11,9 +11,9 @@ import type { DynoId, PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { FORMAT_WITH_WAYS_BACK } from '../../ledger/format.ts';
-import { hasAnswered, isChecked, mustAnswer, servesWeb } from '../records/must-answer.ts';
-import { outcomeOf } from '../records/outcome-of.ts';
-import type { Failure, Warning } from '../records/outcome-types.ts';
+import { hasAnswered, isChecked, mustAnswer, servesWeb } from '../../ledger/outcomes/must-answer.ts';
+import { outcomeOf } from '../../ledger/outcomes/outcome-of.ts';
+import type { Failure, Warning } from '../../ledger/outcomes/outcome-types.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { pageOf, publicPage } from '../../monitoring/metrics/visits/page-of.ts';
@@ -33,7 +33,7 @@ import { describeAnswer, isGoodAnswer } from '../../lib/reports/answer-status.ts
 import { liveDynos } from '../../lib/reports/live-dynos.ts';
 import { plainLine } from '../../lib/text/plain-text.ts';
 import { withoutStandbys } from '../serving-dynos.ts';
-import { aftermathOf, standingOf } from '../records/standing.ts';
+import { aftermathOf, standingOf } from '../../ledger/outcomes/standing.ts';
 import { CLOSED, hasFailedForErrors, LOST, mayBeClosed, mayHideOrder, NOT_READY } from '../answers.ts';
 import { WARM_UP_MS } from '../limits.ts';
 import {
@@ -45,7 +45,7 @@ import {
   withOldAnswer,
   type OldAnswers,
 } from './old-answers.ts';
-import { fallbackOf } from '../records/fallback.ts';
+import { fallbackOf } from '../../ledger/outcomes/fallback.ts';
 
 const ERRORS_MIN = 5;
 /** In multiples of the steady time. A project's database may start after its web service. */

@@ -7,9 +7,9 @@ import { stepSteadiness, UNSEEN, type Steadiness } from './steadiness.ts';
 import type { LocalPeer } from '../../interfaces/local-peer.ts';
 import type { CommandOf } from '../../ledger/command.ts';
 import { startLimitMs } from '../../ledger/health-checks/start-limit.ts';
-import { isNews } from '../records/decide-outcome.ts';
-import { outcomeOf, wantedFormation } from '../records/outcome-of.ts';
-import type { Failure, Launch } from '../records/outcome-types.ts';
+import { isNews } from '../../ledger/outcomes/decide-outcome.ts';
+import { outcomeOf, wantedFormation } from '../../ledger/outcomes/outcome-of.ts';
+import type { Failure, Launch } from '../../ledger/outcomes/outcome-types.ts';
 import { knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
 import type { Step } from '../../step.ts';
 import { nameApp } from '../../lib/text/name-app.ts';
@@ -19,7 +19,7 @@ import { isVariantComing } from './is-variant-coming.ts';
 import { LONG_START_MS } from '../../dynos/life/timeouts.ts';
 import { awaitingPort, longStarts } from '../../peer/dynos/long-starts.ts';
 import type { DynoFact } from '../../facts.ts';
-import { hasErrors } from '../records/has-errors.ts';
+import { hasErrors } from '../../ledger/outcomes/has-errors.ts';
 import {
   awaitsVisitors,
   isUnproven,
@@ -32,9 +32,9 @@ import {
   type Question,
   type Reply,
 } from './step-answers.ts';
-import { holdOf, lastLaunch } from '../records/standing.ts';
-import { fallbackOf, readyFallback } from '../records/fallback.ts';
-import { asksNewDynos, hasAnswered } from '../records/must-answer.ts';
+import { holdOf, lastLaunch } from '../../ledger/outcomes/standing.ts';
+import { fallbackOf, readyFallback } from '../../ledger/outcomes/fallback.ts';
+import { asksNewDynos, hasAnswered } from '../../ledger/outcomes/must-answer.ts';
 import { planHold } from '../rule.ts';
 import { liveDynos } from '../../lib/reports/live-dynos.ts';
 import { beginRetry, lacksService, stepRetry, type Retry } from './step-retry.ts';

@@ -8,8 +8,8 @@
 import { AFTERMATH_MS, CRASHES_FINAL, DOUBT_FACTOR, WORKER_PROVEN_MS } from '../limits.ts';
 import { knownSlots } from '../../dynos/placement/wanted.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { isHeldForErrors } from '../records/must-answer.ts';
-import type { Hold } from '../records/outcome-types.ts';
+import { isHeldForErrors } from '../../ledger/outcomes/must-answer.ts';
+import type { Hold } from '../../ledger/outcomes/outcome-types.ts';
 import { valuesWhere } from '../../lib/collections/from-values.ts';
 import { isKithServer, isOpen } from '../../lib/databases/servers.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
@@ -17,7 +17,7 @@ import { isGoodAnswer } from '../../lib/reports/answer-status.ts';
 import { othersOf } from '../../peer/updates/return-guards.ts';
 import { liveDynos, type LiveDyno } from '../../lib/reports/live-dynos.ts';
 import type { AnswerSight, Question, Reply } from './step-answers.ts';
-import { outcomeOf } from '../records/outcome-of.ts';
+import { outcomeOf } from '../../ledger/outcomes/outcome-of.ts';
 
 const EXCUSED_MS_MAX = 24 * 3_600_000;
 const ASK_PAUSE_MS = 10_000;

@@ -10,7 +10,7 @@ import {
   otherCodeSince,
   readyFallback,
   withFallbackCurrent,
-} from '../../outcomes/records/fallback.ts';
+} from '../../ledger/outcomes/fallback.ts';
 import { slugOn } from '../../ledger/releases/variants.ts';
 import { neededBlobsOf } from '../../ledger/releases/slug-stack.ts';
 import { filesKey } from '../../lib/names/files-key.ts';

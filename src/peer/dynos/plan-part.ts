@@ -14,10 +14,10 @@ import { isBehind } from './outdated-part.ts';
 import { awaitsLease, overtakesLease } from '../leases/leased-writers.ts';
 import { awaitingSlugs, changingDynos } from './busy-dynos.ts';
 import { followMode } from '../leases/follow-mode.ts';
-import { asksNewDynos } from '../../outcomes/records/must-answer.ts';
+import { asksNewDynos } from '../../ledger/outcomes/must-answer.ts';
 import type { View } from '../../ledger/view.ts';
 import type { DynoId } from '../../ids.ts';
-import { readyFallback } from '../../outcomes/records/fallback.ts';
+import { readyFallback } from '../../ledger/outcomes/fallback.ts';
 import { underOrders } from '../leases/stop-orders.ts';
 import { onEachRoot } from '../patches/choose-root.ts';
 

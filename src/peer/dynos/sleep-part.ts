@@ -10,7 +10,7 @@ import { isMadeFrom, type Work } from '../work.ts';
 import { valuesWhere } from '../../lib/collections/from-values.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
-import { readyFallback } from '../../outcomes/records/fallback.ts';
+import { readyFallback } from '../../ledger/outcomes/fallback.ts';
 
 /** A dyno that starts this soon after a wake belongs to it. */
 const WAKING_MS = 10_000;

@@ -5,7 +5,7 @@ import { inRuntime, stopsFirst } from '../../dynos/placement/wanted.ts';
 import type { BlobId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { choiceOf, isPatching, type StackChoice } from '../../ledger/cluster/stack-image.ts';
-import { readyFallback } from '../../outcomes/records/fallback.ts';
+import { readyFallback } from '../../ledger/outcomes/fallback.ts';
 import { PATCH_BLAMED_MS_MAX } from '../../outcomes/limits.ts';
 import { slugOn } from '../../ledger/releases/variants.ts';
 import type { View } from '../../ledger/view.ts';

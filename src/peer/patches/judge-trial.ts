@@ -3,14 +3,14 @@ import { knownSlots } from '../../dynos/placement/wanted.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { HOLD_REASON_LENGTH_MAX } from '../../ledger/apps/footing.ts';
 import { isPatching, retryMark, type StackChoice } from '../../ledger/cluster/stack-image.ts';
-import { hasAnswered, isChecked, mustAnswer } from '../../outcomes/records/must-answer.ts';
+import { hasAnswered, isChecked, mustAnswer } from '../../ledger/outcomes/must-answer.ts';
 import { describeAnswer, isGoodAnswer } from '../../lib/reports/answer-status.ts';
 import { failsToo, NOT_READY } from '../../outcomes/answers.ts';
 import { PATCH_FACTOR, WARM_UP_MS } from '../../outcomes/limits.ts';
 import { choiceHere, servingBeside } from './choose-root.ts';
 import { lastedMs, record, replyTo, tell, type PatchWork } from './patch-work.ts';
 import { bootMs } from '../../dynos/life/boot-limit.ts';
-import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
+import { outcomeOf } from '../../ledger/outcomes/outcome-of.ts';
 
 const ASK_MS = 1_000;
 

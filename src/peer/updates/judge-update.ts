@@ -25,14 +25,14 @@ import { startLimitMs } from '../../ledger/health-checks/start-limit.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import { LONG_START_MS } from '../../dynos/life/timeouts.ts';
 import { obstacleTo } from '../../api/updates/point-data.ts';
-import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
+import { outcomeOf } from '../../ledger/outcomes/outcome-of.ts';
 import { outsideDatabase, type VarOpener } from './outside-database.ts';
 import { mayHaveData, othersOf, savedData, whyNotReturn } from './return-guards.ts';
 import type { RestorePoint } from '../../ledger/restore-points/point-types.ts';
 import { findPoint } from '../../ledger/restore-points/points.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import { longStarts } from '../dynos/long-starts.ts';
-import { isExcused } from '../../outcomes/records/fallback.ts';
+import { isExcused } from '../../ledger/outcomes/fallback.ts';
 
 /** `ageMs` is that of the update's release. */
 type Sight = {

@@ -9,7 +9,7 @@
  *    present data and brings back the point's, as in a person's rollback.
  * 4. `undone`: written together with the rollback. It causes the notification, and `tagStatus` holds the image back.
  *
- * An update that is held back (`src/outcomes/records/fallback.ts`) goes straight to `undone`, and keeps its data.
+ * An update that is held back (`src/ledger/outcomes/fallback.ts`) goes straight to `undone`, and keeps its data.
  * So steps 2 and 3 decide only where that rule does not go back, as for an app with a volume.
  *
  * Invariant: once the new image has served, only a person takes its data back.

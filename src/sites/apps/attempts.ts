@@ -14,14 +14,14 @@ import type {
 import { settingId, type Setting, type SettingKind } from '../../ledger/ordered-apps/setting.ts';
 import { isInReach } from '../../ledger/reach.ts';
 import { currentRelease } from '../../ledger/releases/current-release.ts';
-import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
+import { outcomeOf } from '../../ledger/outcomes/outcome-of.ts';
 import type { Release, SlugRef } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
 import type { AppOrder } from './apps-part.ts';
 import { deployedOf, requestOf, runningOf } from './deployed.ts';
 import { localSettings, markOf } from './local-order.ts';
 import { readSettings } from './read-settings.ts';
-import { endangersData, fallbackOf } from '../../outcomes/records/fallback.ts';
+import { endangersData, fallbackOf } from '../../ledger/outcomes/fallback.ts';
 import { changedVars, keepsOwnCode, orderedVars, ownCodeOf } from './own-code.ts';
 
 export type OrderedApp = App & { readonly ordered: Ordered };

@@ -6,7 +6,7 @@ import type { LocalPeer } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { ORDER_USER } from '../../ledger/ordered-apps/ordered-types.ts';
 import { currentRelease } from '../../ledger/releases/current-release.ts';
-import { standingOf } from '../../outcomes/records/standing.ts';
+import { standingOf } from '../../ledger/outcomes/standing.ts';
 import type { Release, SlugRef } from '../../ledger/releases/release-types.ts';
 import { variantKey } from '../../ledger/releases/variants.ts';
 import type { AppOrder } from './apps-part.ts';

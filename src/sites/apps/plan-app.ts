@@ -5,10 +5,10 @@
  * 1. The slug is `staged`: every live host that could run it has it. The site then waits for its window.
  * 2. `switching`: the way back is recorded. Add-ons, volumes and most settings follow, and then the release.
  * 3. `releasing`: the release command runs, and once more if it fails. Formation, checks and jobs follow.
- * 4. `launching`, until the release has an outcome (`src/outcomes/records/outcome-of.ts`).
+ * 4. `launching`, until the release has an outcome (`src/ledger/outcomes/outcome-of.ts`).
  * 5. `trial`: the release is live, but still goes back if its dynos keep crashing. It then becomes `live`.
  *
- * Like any cluster, the site holds a failed release back (`src/outcomes/records/fallback.ts`). A failure in steps
+ * Like any cluster, the site holds a failed release back (`src/ledger/outcomes/fallback.ts`). A failure in steps
  * 2 to 5 also leads through `reverting` to `failed`, which discards the order's release and settings. Only another order
  * starts another attempt, so the site leaves a local admin's changes alone until then.
  */
@@ -17,7 +17,7 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import type { Command } from '../../ledger/command.ts';
 import type { Attempt } from '../../ledger/ordered-apps/ordered-types.ts';
 import { currentRelease } from '../../ledger/releases/current-release.ts';
-import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
+import { outcomeOf } from '../../ledger/outcomes/outcome-of.ts';
 import { newestReleases } from '../../ledger/releases/release-history.ts';
 import type { Release, SlugRef } from '../../ledger/releases/release-types.ts';
 import { linksOf } from '../../ledger/sites/links.ts';
@@ -32,7 +32,7 @@ import { localIdOf } from '../../ledger/ordered-apps/local-app.ts';
 import { markOf } from './local-order.ts';
 import { absentDataHost, type HostCount } from './site-hosts.ts';
 import { settingCommands, hasSettings } from './write-settings.ts';
-import { heldRelease, isExcused } from '../../outcomes/records/fallback.ts';
+import { heldRelease, isExcused } from '../../ledger/outcomes/fallback.ts';
 
 export type AppSight = {
   readonly view: View;

@@ -1,6 +1,6 @@
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Attempt } from '../../ledger/ordered-apps/ordered-types.ts';
-import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
+import { outcomeOf } from '../../ledger/outcomes/outcome-of.ts';
 import { adoptionText } from './adoption.ts';
 import { REASON_CHARS_MAX, type AppOrder, type AppReport } from './apps-part.ts';
 import { deployedOf, isStuck, runningOf } from './deployed.ts';
@@ -8,7 +8,7 @@ import { localAppOf } from '../../ledger/ordered-apps/local-app.ts';
 import { markOf } from './local-order.ts';
 import { planApp, windowOf, type AppSight, judgedRelease } from './plan-app.ts';
 import { absentDataHost } from './site-hosts.ts';
-import { hasErrors } from '../../outcomes/records/has-errors.ts';
+import { hasErrors } from '../../ledger/outcomes/has-errors.ts';
 import { ownCodeOf } from './own-code.ts';
 
 type Status = readonly [state: AppReport['state'], reason?: string | null];

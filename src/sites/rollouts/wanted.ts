@@ -3,7 +3,7 @@ import { upgradeResource } from '../../api/hosts/upgrade.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { digest } from '../../ledger/codec.ts';
-import { outcomeOf, wantedFormation } from '../../outcomes/records/outcome-of.ts';
+import { outcomeOf, wantedFormation } from '../../ledger/outcomes/outcome-of.ts';
 import type { Release, SlugRef } from '../../ledger/releases/release-types.ts';
 import type { EditionFields, Subject } from '../../ledger/rollouts/rollout-types.ts';
 import { planOf, rolloutOf } from '../../ledger/rollouts/rollouts.ts';

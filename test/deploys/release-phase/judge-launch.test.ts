@@ -3,7 +3,7 @@ import { expect, test, vi } from 'vitest';
 import { judgeLaunch } from '../../../agent/deploys/release-phase/judge-launch.ts';
 import { VisitorWatch } from '../../../agent/deploys/release-phase/visitor-watch.ts';
 import type { Command } from '../../../src/ledger/command.ts';
-import { launchDuties } from '../../../src/outcomes/records/launch-duties.ts';
+import { launchDuties } from '../../../src/ledger/outcomes/launch-duties.ts';
 import { LedgerPeer } from '../../api/ledger-peer.ts';
 import { testChores } from '../../helpers/chores.ts';
 import { appId, createApp, deploy } from '../../ledger/builders.ts';

@@ -15,7 +15,7 @@ import type { Remote, RemoteDeploy, Repositories } from '../../../src/interfaces
 import { eventually } from '../../helpers/eventually.ts';
 import { appId, clusterWithApp, sealed, unsealed } from '../../ledger/builders.ts';
 import type { ReleaseId } from '../../../src/ids.ts';
-import type { Failure } from '../../../src/outcomes/records/outcome-types.ts';
+import type { Failure } from '../../../src/ledger/outcomes/outcome-types.ts';
 import { shownDeploy } from '../../../src/ledger/repositories/shown-deploy.ts';
 import { slugOf } from '../../api/resources/builders.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { outcomeOf } from '../../../src/outcomes/records/outcome-of.ts';
+import { outcomeOf } from '../../../src/ledger/outcomes/outcome-of.ts';
 import { slugOf } from '../../api/resources/builders.ts';
 import { clusterWithApp } from '../../ledger/builders.ts';
 

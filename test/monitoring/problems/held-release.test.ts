@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { describeFallback } from '../../../src/api/deploys/describe-fallback.ts';
-import type { Hold } from '../../../src/outcomes/records/outcome-types.ts';
+import type { Hold } from '../../../src/ledger/outcomes/outcome-types.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
 import { runningConfig } from '../../../src/ledger/traffic/addon-changes.ts';
 import { apiLogLines } from '../../../src/monitoring/logs/api-lines.ts';

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import type { AddonId, AttachmentId, JobId, VolumeId } from '../../../src/ids.ts';
 import type { Command } from '../../../src/ledger/command.ts';
 import { FORMAT_WITH_DYNO_DATA, FORMAT_WITH_SITE_REPAIRS } from '../../../src/ledger/format.ts';
-import { isChecked } from '../../../src/outcomes/records/must-answer.ts';
+import { isChecked } from '../../../src/ledger/outcomes/must-answer.ts';
 import { currentRelease, currentSlug } from '../../../src/ledger/releases/current-release.ts';
 import { unitOf } from '../../../src/prng.ts';
 import { advanced, type OrderedApp } from '../../../src/sites/apps/attempts.ts';

@@ -8,7 +8,7 @@ import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Command, CommandContext } from '../../../src/ledger/command.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
-import { outcomeOf } from '../../../src/outcomes/records/outcome-of.ts';
+import { outcomeOf } from '../../../src/ledger/outcomes/outcome-of.ts';
 import { dueReleases } from '../../../src/ledger/releases/release-status.ts';
 import type { Release, SlugRef } from '../../../src/ledger/releases/release-types.ts';
 import {

@@ -30,7 +30,7 @@ import { declaredVolumeId } from '../../../../src/ledger/volumes/declared-volume
 import { mountPaths } from '../../../../src/ledger/volumes/shares.ts';
 import { isWithin } from '../../../../src/lib/limits/mount-paths.ts';
 import { DISPOSABLE_VAR } from '../../../../src/lib/reports/unkept-data.ts';
-import { releaseOfType } from '../../../../src/outcomes/records/resumed.ts';
+import { releaseOfType } from '../../../../src/ledger/outcomes/resumed.ts';
 import { haveUpgraded } from '../../../../src/upgraded.ts';
 import { askPeer } from '../../../lib/peer-service/ask.ts';
 import type { PeerService } from '../../../lib/peer-service/service.ts';

@@ -1,6 +1,6 @@
 import type { RepositoryResource } from '../../../../src/api/deploys/repository.ts';
 import type { Screen } from '../../print/screen.ts';
-import { hasErrors } from '../../../../src/outcomes/records/has-errors.ts';
+import { hasErrors } from '../../../../src/ledger/outcomes/has-errors.ts';
 
 /** A build can wait behind others and then run for up to two hours. */
 export const DEPLOY_MS = 4 * 3_600_000;

@@ -3,7 +3,7 @@ import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { newestReleases } from '../releases.ts';
 import { waitForDynos } from './wait-for-dynos.ts';
-import { hasErrors } from '../../../../src/outcomes/records/has-errors.ts';
+import { hasErrors } from '../../../../src/ledger/outcomes/has-errors.ts';
 import { noteRelease, waitForRelease } from './wait-for-release.ts';
 
 const RELEASES_MAX = 50;

@@ -14,7 +14,7 @@ import {
   type Verdict,
 } from '../../../../src/api/deploys/verdict.ts';
 import { describeMigration } from '../../../../src/api/deploys/launch.ts';
-import { hasErrors } from '../../../../src/outcomes/records/has-errors.ts';
+import { hasErrors } from '../../../../src/ledger/outcomes/has-errors.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { newestReleases } from '../releases.ts';

@@ -1,6 +1,6 @@
 import type { UpdateInfoResource, VersionChange } from '../../../../src/api/updates/update.ts';
 import { distinctVersions } from '../../../../src/ledger/images/image-version.ts';
-import { hasErrors } from '../../../../src/outcomes/records/has-errors.ts';
+import { hasErrors } from '../../../../src/ledger/outcomes/has-errors.ts';
 import { orAbsent } from '../../api/or-absent.ts';
 import { backUpNow } from '../catalogue/backups.ts';
 import { restartFailed } from '../compose/apply/restart-failed.ts';

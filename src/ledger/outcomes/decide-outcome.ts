@@ -1,14 +1,14 @@
-import { mustApp, mustRelease } from '../../ledger/apps/decide-app.ts';
-import type { CommandContext, CommandOf } from '../../ledger/command.ts';
-import type { Fold } from '../../ledger/fold-state.ts';
-import type { OpDraft } from '../../ledger/op.ts';
-import type { Release } from '../../ledger/releases/release-types.ts';
+import { mustApp, mustRelease } from '../apps/decide-app.ts';
+import type { CommandContext, CommandOf } from '../command.ts';
+import type { Fold } from '../fold-state.ts';
+import type { OpDraft } from '../op.ts';
+import type { Release } from '../releases/release-types.ts';
 import type { Launch } from './outcome-types.ts';
 import { hasAnswered } from './must-answer.ts';
 import { fallbackOf, isConfigChange } from './fallback.ts';
 import { draftsAfterHold } from './stand-in.ts';
 import { aftermathOf, holdOf, holdRank, rankOf, standingOf } from './standing.ts';
-import { formationAfterDeploy, formationOfFallback } from '../../ledger/apps/decide-formation.ts';
+import { formationAfterDeploy, formationOfFallback } from '../apps/decide-formation.ts';
 
 export function recordOutcome(
   fold: Fold,

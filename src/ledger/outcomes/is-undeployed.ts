@@ -1,5 +1,5 @@
-import type { App } from '../../ledger/apps/app-types.ts';
-import type { Release } from '../../ledger/releases/release-types.ts';
+import type { App } from '../apps/app-types.ts';
+import type { Release } from '../releases/release-types.ts';
 import { hasErrors } from './has-errors.ts';
 import { outcomeOf } from './outcome-of.ts';
 import { holdOf, standingOf } from './standing.ts';

@@ -9,14 +9,14 @@
  * 3. One test dyno without visitors keeps trying the failed release. Once its fault has passed, step 1 begins again.
  */
 import { isKithServer } from '../../lib/databases/servers.ts';
-import type { App } from '../../ledger/apps/app-types.ts';
-import { writesHostFolder } from '../../ledger/containers/writes-host-folder.ts';
-import { currentRelease } from '../../ledger/releases/current-release.ts';
-import { newestReleases } from '../../ledger/releases/release-history.ts';
-import type { Release } from '../../ledger/releases/release-types.ts';
-import { slugKey } from '../../ledger/releases/type-images.ts';
-import { withUnsets } from '../../ledger/releases/shared-config.ts';
-import { isSameSealed } from '../../ledger/same-sealed.ts';
+import type { App } from '../apps/app-types.ts';
+import { writesHostFolder } from '../containers/writes-host-folder.ts';
+import { currentRelease } from '../releases/current-release.ts';
+import { newestReleases } from '../releases/release-history.ts';
+import type { Release } from '../releases/release-types.ts';
+import { slugKey } from '../releases/type-images.ts';
+import { withUnsets } from '../releases/shared-config.ts';
+import { isSameSealed } from '../same-sealed.ts';
 import { holdOf, lastLaunch, standingOf } from './standing.ts';
 
 export function fallbackOf({ releases }: Pick<App, 'releases'>, { fallback }: Release): Release | undefined {

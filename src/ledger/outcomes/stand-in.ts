@@ -9,19 +9,19 @@
  * Neither writes a slug, so a concurrent deploy wins over both.
  */
 import type { OpId } from '../../ids.ts';
-import type { AppState } from '../../ledger/apps/app-state.ts';
-import type { App } from '../../ledger/apps/app-types.ts';
-import type { CommandContext } from '../../ledger/command.ts';
-import { draftRef } from '../../ledger/draft-ref.ts';
-import type { OpBodyOf, OpDraft } from '../../ledger/op.ts';
-import { currentRelease } from '../../ledger/releases/current-release.ts';
-import { snapshotOfHeads } from '../../ledger/releases/fold-release.ts';
-import { releaseDraft } from '../../ledger/releases/release-draft.ts';
-import { newestReleases } from '../../ledger/releases/release-history.ts';
-import { isAllOrNothing } from '../../ledger/releases/release-status.ts';
-import { configDescription } from '../../ledger/releases/release-text.ts';
-import type { Release } from '../../ledger/releases/release-types.ts';
-import { isSameSealed } from '../../ledger/same-sealed.ts';
+import type { AppState } from '../apps/app-state.ts';
+import type { App } from '../apps/app-types.ts';
+import type { CommandContext } from '../command.ts';
+import { draftRef } from '../draft-ref.ts';
+import type { OpBodyOf, OpDraft } from '../op.ts';
+import { currentRelease } from '../releases/current-release.ts';
+import { snapshotOfHeads } from '../releases/fold-release.ts';
+import { releaseDraft } from '../releases/release-draft.ts';
+import { newestReleases } from '../releases/release-history.ts';
+import { isAllOrNothing } from '../releases/release-status.ts';
+import { configDescription } from '../releases/release-text.ts';
+import type { Release } from '../releases/release-types.ts';
+import { isSameSealed } from '../same-sealed.ts';
 import { isBehind, isConfigChange, ownersChanges } from './fallback.ts';
 import type { Launch } from './outcome-types.ts';
 import { canRun } from './resumed.ts';

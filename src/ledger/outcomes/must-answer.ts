@@ -1,10 +1,10 @@
-import type { App } from '../../ledger/apps/app-types.ts';
-import { newestReleases } from '../../ledger/releases/release-history.ts';
-import type { View } from '../../ledger/view.ts';
-import type { Release } from '../../ledger/releases/release-types.ts';
+import type { App } from '../apps/app-types.ts';
+import { newestReleases } from '../releases/release-history.ts';
+import type { View } from '../view.ts';
+import type { Release } from '../releases/release-types.ts';
 import { outcomeOf, wantedFormation } from './outcome-of.ts';
 import { fallbackOf, readyFallback } from './fallback.ts';
-import { currentRelease } from '../../ledger/releases/current-release.ts';
+import { currentRelease } from '../releases/current-release.ts';
 
 /** Older releases are on disk. */
 const RELEASES_MAX = 20;

@@ -1,7 +1,7 @@
 /*
  * A release is live once all its dynos have stayed up, unless it answers with errors (`src/outcomes/judge/step-answers.ts`).
  *
- * 1. Until then, watching it is the duty of one peer (`src/outcomes/records/launch-duties.ts`).
+ * 1. Until then, watching it is the duty of one peer (`src/ledger/outcomes/launch-duties.ts`).
  * 2. That peer judges the dynos (`src/outcomes/judge/step-launch.ts`) and writes `release.outcome`. If it dies, the next
  *    one starts its own watch. The CLI applies the same rules to dynos that it waits for (`src/outcomes/judge/steadiness.ts`).
  * 3. `outcomeOf` reads only the ledger, so pushes, git hosts, promotions and notifications agree on every peer.
@@ -10,11 +10,11 @@
  * week is not the deploy's fault.
  * A failed launch may still become live: dynos recover, and a peer that was cut off may have missed them.
  */
-import type { App } from '../../ledger/apps/app-types.ts';
-import { quantityOf } from '../../ledger/apps/placement-rules.ts';
-import { canaryIndexes } from '../../ledger/traffic/canary-dynos.ts';
-import { newestReleases } from '../../ledger/releases/release-history.ts';
-import type { Release } from '../../ledger/releases/release-types.ts';
+import type { App } from '../apps/app-types.ts';
+import { quantityOf } from '../apps/placement-rules.ts';
+import { canaryIndexes } from '../traffic/canary-dynos.ts';
+import { newestReleases } from '../releases/release-history.ts';
+import type { Release } from '../releases/release-types.ts';
 import type { Launch, Outcome, Warning } from './outcome-types.ts';
 import { isBarred } from './resumed.ts';
 import { aftermathOf, lastLaunch } from './standing.ts';

@@ -1,7 +1,7 @@
 /* What a release's own records say about whether it may serve. The fold uses this, so it reads nothing else. */
 import type { ReleaseId } from '../../ids.ts';
-import { compareReleases } from '../../ledger/releases/release-history.ts';
-import type { Release } from '../../ledger/releases/release-types.ts';
+import { compareReleases } from '../releases/release-history.ts';
+import type { Release } from '../releases/release-types.ts';
 import { HOLD_STAGES, type Aftermath, type Hold, type Launch } from './outcome-types.ts';
 
 /**

@@ -1,15 +1,15 @@
 import { fromValues } from '../../lib/collections/from-values.ts';
 import type { AppId, ReleaseId } from '../../ids.ts';
-import type { App } from '../../ledger/apps/app-types.ts';
-import type { Duty } from '../../ledger/duty.ts';
+import type { App } from '../apps/app-types.ts';
+import type { Duty } from '../duty.ts';
 import {
   FORMAT_WITH_OUTCOMES,
   FORMAT_WITH_WAYS_BACK,
   FORMAT_WITH_FALLBACKS,
   FORMAT_WITH_LAST_WORD,
-} from '../../ledger/format.ts';
-import type { View } from '../../ledger/view.ts';
-import type { Release } from '../../ledger/releases/release-types.ts';
+} from '../format.ts';
+import type { View } from '../view.ts';
+import type { Release } from '../releases/release-types.ts';
 import { outcomeOf, wantedFormation } from './outcome-of.ts';
 import { hasErrors } from './has-errors.ts';
 import { aftermathOf, holdOf } from './standing.ts';

@@ -1,7 +1,7 @@
 /* What a release takes over from a hold or a stand-in before it. The fold uses this, so it reads only earlier releases. */
 import type { ReleaseId } from '../../ids.ts';
-import type { OpBodyOf } from '../../ledger/op.ts';
-import type { Release, StandIn } from '../../ledger/releases/release-types.ts';
+import type { OpBodyOf } from '../op.ts';
+import type { Release, StandIn } from '../releases/release-types.ts';
 import type { Launch } from './outcome-types.ts';
 import { standingOf } from './standing.ts';
 

@@ -3,11 +3,11 @@
  * that it never meets a migration, and Kith cannot know what happened meanwhile.
  */
 import type { ProcessType } from '../../ids.ts';
-import type { App } from '../../ledger/apps/app-types.ts';
-import type { OpDraft } from '../../ledger/op.ts';
-import { currentRelease } from '../../ledger/releases/current-release.ts';
-import { newestReleases } from '../../ledger/releases/release-history.ts';
-import type { Release } from '../../ledger/releases/release-types.ts';
+import type { App } from '../apps/app-types.ts';
+import type { OpDraft } from '../op.ts';
+import { currentRelease } from '../releases/current-release.ts';
+import { newestReleases } from '../releases/release-history.ts';
+import type { Release } from '../releases/release-types.ts';
 import { holdOf, lastLaunch, standingOf } from './standing.ts';
 
 export type Scaled = Pick<App, 'heads' | 'releases' | 'formation'>;
