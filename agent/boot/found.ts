@@ -8,7 +8,7 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { createClusterCa } from '../api/ca.ts';
 import type { DataKeys } from '../hosts/keys/data-keys.ts';
 import { readSecretFile } from '../lib/files/secret-file.ts';
-import { SAFEGUARDS, type Safeguard } from '../../src/ledger/safeguards/safeguard-types.ts';
+import { SAFEGUARDS, type Safeguard } from '../../src/ledger/settings/setting-types.ts';
 import { hostTokenNames } from '../../src/ledger/issued/fold-issued.ts';
 import { CA_KEY_NAME } from '../../src/ledger/authorities/authority-types.ts';
 import { DEFAULT_POLICY } from '../../src/ledger/protection/policy.ts';

@@ -16,7 +16,7 @@ import type { AllServices } from './user-services.ts';
 import { LeaseFiles } from '../peer/lease-files.ts';
 import { needsGuard } from '../../src/lib/limits/needs-lease.ts';
 import { verdictOf } from '../../src/hosts/membership/membership.ts';
-import { isRehearsal } from '../../src/ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../src/ledger/settings/standing.ts';
 import { screenServers } from './screen-servers.ts';
 import { expectDyno } from './dyno-trash.ts';
 

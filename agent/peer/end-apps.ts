@@ -3,7 +3,7 @@ import type { Backups } from '../../src/interfaces/backups.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { hostOfTarget, locationOfRun } from '../../src/ledger/backups/describe-backup.ts';
 import { FORMAT_WITH_PATCHES } from '../../src/ledger/format.ts';
-import { isRehearsal } from '../../src/ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../src/ledger/settings/standing.ts';
 import { haveUpgraded } from '../../src/upgraded.ts';
 import { BY_KITH } from '../lib/by-kith.ts';
 import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';

@@ -1,5 +1,5 @@
-import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
-import { HELD_BACK, MAKE_REAL } from '../../src/ledger/safeguards/standing.ts';
+import { SAFEGUARDS } from '../../src/ledger/settings/setting-types.ts';
+import { HELD_BACK, MAKE_REAL } from '../../src/ledger/settings/standing.ts';
 import { STANDARD_PORTS, type WebPorts } from '../../src/ledger/web-ports/web-port-types.ts';
 import { closedWebPorts } from '../lib/network/web-ports.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';

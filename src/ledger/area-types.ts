@@ -38,7 +38,7 @@ import type { SiteBody, SiteCommand } from './sites/site-types.ts';
 import type { TheftBody, TheftCommand } from './thefts/theft-types.ts';
 import type { TrafficBody, TrafficCommand } from './traffic/traffic-types.ts';
 import type { CredentialBody, CredentialCommand } from './credentials/credential-types.ts';
-import type { SafeguardBody, SafeguardCommand } from './safeguards/safeguard-types.ts';
+import type { SafeguardBody, SafeguardCommand } from './settings/setting-types.ts';
 import type { ProtectionBody, ProtectionCommand } from './protection/protection-types.ts';
 import type { WebPortsBody, WebPortsCommand } from './web-ports/web-port-types.ts';
 import type { EventBody, EventCommand } from './events/event-types.ts';

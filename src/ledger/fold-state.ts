@@ -45,7 +45,7 @@ import {
   toSettings,
   type SafeguardsState,
   toStanding,
-} from './safeguards/fold-safeguards.ts';
+} from './settings/fold-settings.ts';
 import { toProtection } from './protection/policy.ts';
 import type { Policy } from './protection/protection-types.ts';
 import type { Register } from './register.ts';

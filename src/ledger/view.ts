@@ -19,7 +19,7 @@ import type { Https } from './https/https-types.ts';
 import type { KeptProjects } from './projects/project-types.ts';
 import type { Rollout, Subject } from './rollouts/rollout-types.ts';
 import type { StepRecord, Upgrade } from './upgrades/upgrade-types.ts';
-import type { ClusterSetting, ClusterStanding, Safeguard } from './safeguards/safeguard-types.ts';
+import type { ClusterSetting, ClusterStanding, Safeguard } from './settings/setting-types.ts';
 import type { WebPorts } from './web-ports/web-port-types.ts';
 import type { Sites } from './sites/site-types.ts';
 import type { Thefts } from './thefts/theft-types.ts';

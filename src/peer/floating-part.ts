@@ -16,7 +16,7 @@ import {
 import { successionOf, type Succession } from '../network/floating/succession.ts';
 import type { PeerId } from '../ids.ts';
 import type { FloatingAddress } from '../ledger/addresses/address-types.ts';
-import { isRehearsal } from '../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../ledger/settings/standing.ts';
 import { verdictOf } from '../hosts/membership/membership.ts';
 import type { Place } from '../place.ts';
 import { mayBelong } from './boot-part.ts';

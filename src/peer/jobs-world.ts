@@ -1,6 +1,6 @@
 import type { JobsWorld } from '../dynos/jobs/jobs-state.ts';
 import { jobsIn } from '../ledger/jobs/jobs-of.ts';
-import { isRehearsal } from '../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../ledger/settings/standing.ts';
 import type { Now } from '../step.ts';
 import { isOut } from './membership-part.ts';
 import { peerStatusesIn } from './peer-statuses.ts';

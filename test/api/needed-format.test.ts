@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { mustHaveNeededFormat, neededFormat } from '../../src/api/hosts/needed-format.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
-import type { Safeguard } from '../../src/ledger/safeguards/safeguard-types.ts';
+import type { Safeguard } from '../../src/ledger/settings/setting-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { ignoredFeatures } from '../../src/monitoring/problems/checks/older-agents.ts';
 import { startApi } from './harness.ts';

@@ -7,7 +7,7 @@ import type { Command } from '../../cli/lib/line/command.ts';
 import { confirm } from '../../cli/lib/line/confirm.ts';
 import { parseArgs } from '../../cli/lib/line/parse-args.ts';
 import { processWorld } from '../../cli/lib/line/world.ts';
-import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
+import { SAFEGUARDS } from '../../src/ledger/settings/setting-types.ts';
 import { runKith } from './run-kith.ts';
 
 /** Heroku's commands keep Heroku's form. */

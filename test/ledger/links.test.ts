@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { PipelineId, ProcessType, VolumeId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { groupsOf } from '../../src/ledger/groups/groups-of.ts';
-import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
+import { SAFEGUARDS } from '../../src/ledger/settings/setting-types.ts';
 import type { Permission } from '../../src/rights.ts';
 import { attach, createAddon, settleAddon } from './addon-builders.ts';
 import { appId, clusterWithApp, createApp, deploy, sealed, sync, TestPeer } from './builders.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Command } from '../../src/ledger/command.ts';
 import { DEFAULT_POLICY, policyOf } from '../../src/ledger/protection/policy.ts';
-import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
+import { SAFEGUARDS } from '../../src/ledger/settings/setting-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { changedPolicy } from '../../src/data/protection/changed-policy.ts';

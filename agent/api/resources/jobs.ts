@@ -5,7 +5,7 @@ import type { JobRunResource } from '../../../src/api/dynos/job.ts';
 import { FORMAT_WITH_JOB_PAUSES, FORMAT_WITH_SKIPPED_ENTRYPOINTS } from '../../../src/ledger/format.ts';
 import type { Job } from '../../../src/ledger/jobs/job-types.ts';
 import { jobIdOf, jobsOf, mustFindJob } from '../../../src/ledger/jobs/jobs-of.ts';
-import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
+import { mustBeReal } from '../../../src/ledger/settings/standing.ts';
 import { toJobSpec } from '../../../src/dynos/schedule/job-fields.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';

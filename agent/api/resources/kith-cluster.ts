@@ -23,10 +23,10 @@ import { ownSight } from '../../../src/monitoring/problems/sight.ts';
 import { programSight } from './program-sight.ts';
 import { issuerOf } from '../sign-in/issuer-of.ts';
 import { openSteps } from './upgrade-steps.ts';
-import { formatForSafeguard } from '../../../src/ledger/safeguards/safeguard-formats.ts';
-import { SAFEGUARDS } from '../../../src/ledger/safeguards/safeguard-types.ts';
+import { formatForSafeguard } from '../../../src/ledger/settings/safeguard-formats.ts';
+import { SAFEGUARDS } from '../../../src/ledger/settings/setting-types.ts';
 import { lookAtSilentHosts } from './evidence.ts';
-import { isRehearsal, REHEARSAL_HINT } from '../../../src/ledger/safeguards/standing.ts';
+import { isRehearsal, REHEARSAL_HINT } from '../../../src/ledger/settings/standing.ts';
 
 export const clusterRoutes = [
   route(clusterEndpoints.info, show),

@@ -39,7 +39,7 @@ import {
 import { isRenewalDue, renewerOf } from '../../../src/deploys/stack/plan-renewal.ts';
 import { mustHaveWayBack, stackHoldResource } from '../../../src/peer/patches/stack-hold.ts';
 import { FORMAT_WITH_LAST_WORD, FORMAT_WITH_PATCHES } from '../../../src/ledger/format.ts';
-import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
+import { mustBeReal } from '../../../src/ledger/settings/standing.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { replicate } from './slugs.ts';
 

@@ -18,7 +18,7 @@ import { policyOf } from '../../../src/ledger/protection/policy.ts';
 import type { Policy } from '../../../src/ledger/protection/protection-types.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { isBorrowed } from '../../../src/ledger/protection/opt-outs.ts';
-import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../../src/ledger/settings/standing.ts';
 import { changedPolicy, SITE_QUOTA_MIB } from '../../../src/data/protection/changed-policy.ts';
 import { adoptCopies, declineBackups, resetChoices } from '../../../src/data/protection/choices.ts';
 import { olderMembers } from '../../../src/upgraded.ts';

@@ -5,7 +5,7 @@ import type { InvitedSiteResource } from '../../../src/api/sites/site.ts';
 import { isoTime } from '../../../src/api/time.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { FORMAT_WITH_SITES } from '../../../src/ledger/format.ts';
-import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
+import { mustBeReal } from '../../../src/ledger/settings/standing.ts';
 import { linksOf, mustFindSite } from '../../../src/ledger/sites/links.ts';
 import { ADDRESSES_MAX } from '../../../src/ledger/sites/site-bodies.ts';
 import type { Link, LinkTerms, SiteId } from '../../../src/ledger/sites/site-types.ts';

@@ -6,7 +6,7 @@ import { type ApiRequest, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { allVolumes } from '../../../src/data/backups/obstacles.ts';
-import { predates } from '../../../src/ledger/safeguards/fold-safeguards.ts';
+import { predates } from '../../../src/ledger/settings/fold-settings.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
 
 const MEASURE_MS = 3_000;

@@ -1,7 +1,7 @@
 import type { AddressHolder } from '../../../src/interfaces/address-holder.ts';
 import type { RouterHandle } from '../../../src/interfaces/router.ts';
 import type { FloatingAddresses } from '../../../src/ledger/addresses/address-types.ts';
-import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../../src/ledger/settings/standing.ts';
 import { isHandingOver, standbyPlaces } from '../../../src/peer/floating-part.ts';
 import { AddressKeeper } from '../../network/floating/address-keeper.ts';
 import { AddressChecker } from '../../network/floating/check-address.ts';

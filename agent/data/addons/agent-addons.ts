@@ -9,7 +9,7 @@ import { findAddonById, varsOf } from '../../../src/ledger/addons/attachments.ts
 import { PROVIDER_PASSWORD_KEY, PROVIDER_SALT_KEY } from '../../../src/ledger/addons/provider-types.ts';
 import type { Provider } from '../../../src/ledger/addons/provider-types.ts';
 import { isDistrusted } from '../../../src/ledger/thefts/exposed.ts';
-import { isRehearsal, mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
+import { isRehearsal, mustBeReal } from '../../../src/ledger/settings/standing.ts';
 import type { Sealed } from '../../../src/ledger/values.ts';
 import { serviceOfManifest } from '../../../src/api/addons/addon-service.ts';
 import type {

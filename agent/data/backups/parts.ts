@@ -16,7 +16,7 @@ import type { Ledger } from '../../../src/ledger/ledger.ts';
 import type { StoredOp } from '../../../src/ledger/op.ts';
 import type { Replicas } from '../../../src/interfaces/replicas.ts';
 import type { StillTrees } from '../../../src/interfaces/still-trees.ts';
-import { isRehearsal, mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
+import { isRehearsal, mustBeReal } from '../../../src/ledger/settings/standing.ts';
 import type { Sealed } from '../../../src/ledger/values.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import type { ResticWorkspace } from './restic/workspace.ts';

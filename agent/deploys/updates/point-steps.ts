@@ -17,7 +17,7 @@ import type { Command } from '../../../src/ledger/command.ts';
 import { releaseOfData } from '../../../src/ledger/outcomes/resumed.ts';
 import type { PointJob, SavedApp } from '../../../src/ledger/restore-points/point-types.ts';
 import { findPoint, runningJob } from '../../../src/ledger/restore-points/points.ts';
-import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
+import { mustBeReal } from '../../../src/ledger/settings/standing.ts';
 import { uuidOf } from '../../../src/lib/names/uuid-of.ts';
 import { databasesToSave, hostForBackup, volumesOfJob } from '../../../src/api/updates/point-data.ts';
 import { findSnapshot, isPrepared } from '../../../src/api/updates/point-snapshots.ts';

@@ -2,7 +2,7 @@ import { dequal } from 'dequal';
 import type { Logger } from 'pino';
 import type { LocalPeer, PeerStatus } from '../../../src/interfaces/local-peer.ts';
 import type { ToldRecord } from '../../../src/ledger/notifications/notify-types.ts';
-import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../../src/ledger/settings/standing.ts';
 import {
   CALM_LOOK_MS,
   isCalm,

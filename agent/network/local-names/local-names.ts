@@ -1,7 +1,7 @@
 import { hostname, networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dequal } from 'dequal';
-import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../../src/ledger/settings/standing.ts';
 import { NO_WISH } from '../../../src/network/local-names/responder-state.ts';
 import { portNamesOfApps, wishOn, type World } from '../../../src/peer/local-wish.ts';
 import { isOut } from '../../../src/peer/membership-part.ts';

@@ -10,7 +10,7 @@ import {
 import { explain } from '../../../src/errors.ts';
 import type { BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
 import { isSamePlace } from '../../../src/ledger/backups/describe-backup.ts';
-import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../../src/ledger/settings/standing.ts';
 import { uuidOf } from '../../../src/lib/names/uuid-of.ts';
 import { openStorage } from '../../data/backups/open-storage.ts';
 import type { BackupStorage } from '../../data/backups/storage.ts';

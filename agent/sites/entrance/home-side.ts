@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { connectLimit, opened } from '../../../outside/dial.ts';
 import { privateSuffixes, publicDomain } from '../../../src/ledger/https/private-names.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
-import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../../src/ledger/settings/standing.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { isEveryAddress } from '../../../src/place.ts';
 import type { SiteRoutes } from '../../../src/network/routing/table.ts';

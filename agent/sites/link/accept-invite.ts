@@ -1,7 +1,7 @@
 import { PlatformError } from '../../../src/errors.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { FORMAT_WITH_SITES } from '../../../src/ledger/format.ts';
-import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
+import { mustBeReal } from '../../../src/ledger/settings/standing.ts';
 import { findLink, linksOf } from '../../../src/ledger/sites/links.ts';
 import type { Link } from '../../../src/ledger/sites/site-types.ts';
 import { parseSiteInvite } from '../../../src/sites/link/invite-token.ts';

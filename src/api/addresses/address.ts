@@ -6,7 +6,7 @@ import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { FloatingAddress } from '../../ledger/addresses/address-types.ts';
 import { FORMAT_WITH_WAYS_IN } from '../../ledger/format.ts';
-import { isRehearsal } from '../../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../ledger/settings/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import { peerRef, type PeerRef } from '../peer-names.ts';
 import { peersByNetwork } from '../../network/floating/networks.ts';

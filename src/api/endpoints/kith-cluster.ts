@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { get, json, patch, post } from '../endpoint.ts';
 import { label } from '../fields.ts';
-import { SAFEGUARDS } from '../../ledger/safeguards/safeguard-types.ts';
+import { SAFEGUARDS } from '../../ledger/settings/setting-types.ts';
 import type { ClusterResource, InviteResource } from '../hosts/cluster.ts';
 import type { HostLoss } from '../survival/loss-types.ts';
 import type { VerificationResource } from '../deploys/release.ts';

@@ -1,9 +1,9 @@
-import { isRehearsal } from '../../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../ledger/settings/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import type { PeerId } from '../../ids.ts';
 import { peerRef } from '../peer-names.ts';
 import type { WebPorts } from '../../ledger/web-ports/web-port-types.ts';
-import { SAFEGUARDS } from '../../ledger/safeguards/safeguard-types.ts';
+import { SAFEGUARDS } from '../../ledger/settings/setting-types.ts';
 import { neededFormat, type NeededFormat } from './needed-format.ts';
 import { logRetentionHours } from '../../ledger/log-retention/retention.ts';
 

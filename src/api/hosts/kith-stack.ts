@@ -7,7 +7,7 @@ import { isoTime } from '../time.ts';
 import type { HostRuntime } from '../../deploys/stack/runtime-types.ts';
 import { isRenewalDue, renewerOf } from '../../deploys/stack/plan-renewal.ts';
 import type { PackageList, Stack } from '../../ledger/cluster/cluster-types.ts';
-import { isRehearsal } from '../../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../ledger/settings/standing.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { choicesOf, isPatching, stackStanding } from '../../ledger/cluster/stack-image.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';

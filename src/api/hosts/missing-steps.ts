@@ -1,7 +1,7 @@
 import { activeBackupSchedules, backupRunsOf } from '../../ledger/backups/backup-duties.ts';
 import type { BackupSchedule } from '../../ledger/backups/backup-types.ts';
 import { pairInUse } from '../../ledger/https/cluster-domain.ts';
-import { isRehearsal } from '../../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../ledger/settings/standing.ts';
 import { liveApps } from '../app.ts';
 import type { Holding } from '../inventory/holdings.ts';
 import { awaitsFirstBackup, uncoveredData } from '../inventory/uncovered.ts';

@@ -1,7 +1,7 @@
 import { liveApps } from '../app.ts';
 import type { PeerFacts } from '../../facts.ts';
 import { networkModeOf } from '../../ledger/containers/network-mode.ts';
-import { isRehearsal } from '../../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../ledger/settings/standing.ts';
 import type { View } from '../../ledger/view.ts';
 
 const CURE =

@@ -7,7 +7,7 @@ import { currentRelease } from '../../ledger/releases/current-release.ts';
 import * as formats from '../../ledger/format.ts';
 import { runningImage } from '../../ledger/images/running-image.ts';
 import { PER_TYPE_ARCH } from '../../ledger/releases/type-images.ts';
-import { isRehearsal } from '../../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../ledger/settings/standing.ts';
 import { isHeaderRule, routingRules } from '../../ledger/traffic/routing-rules.ts';
 import { isPortRule } from '../../ledger/traffic/web-ports-of.ts';
 import type { View } from '../../ledger/view.ts';

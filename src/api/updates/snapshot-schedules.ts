@@ -5,7 +5,7 @@ import { isOfficeTarget } from '../../ledger/backups/backup-sites.ts';
 import type { BackupSchedule } from '../../ledger/backups/backup-types.ts';
 import { coveringSchedules } from '../../ledger/backups/cluster-cover.ts';
 import { hostOfTarget } from '../../ledger/backups/describe-backup.ts';
-import { isRehearsal } from '../../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../ledger/settings/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 

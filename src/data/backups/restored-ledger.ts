@@ -13,7 +13,7 @@ import { decide } from '../../ledger/decide.ts';
 import { applyOps } from '../../ledger/fold.ts';
 import type { Ledger } from '../../ledger/ledger.ts';
 import type { StoredOp } from '../../ledger/op.ts';
-import type { ClusterStanding } from '../../ledger/safeguards/safeguard-types.ts';
+import type { ClusterStanding } from '../../ledger/settings/setting-types.ts';
 import type { Signer } from '../../ledger/signing.ts';
 import type { View } from '../../ledger/view.ts';
 import type { Awaited, RecoveryPlan } from '../../ledger/volumes/recovery-types.ts';

@@ -8,7 +8,7 @@ import type { BackupSchedule, BackupSubject, BackupTarget } from '../../ledger/b
 import { backupSubjectText, backupTargetText, isSamePlace } from '../../ledger/backups/describe-backup.ts';
 import { repositoryName, scheduleId } from '../../ledger/backups/schedule-names.ts';
 import { isSpared, SPARED_HINT } from '../../ledger/backups/spared-targets.ts';
-import { isRehearsal } from '../../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../ledger/settings/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import { listSome } from '../../lib/text/list-some.ts';
 import { snapshotsIn } from './restic-rules.ts';

@@ -9,7 +9,7 @@
  */
 import type { PeerId } from '../../ids.ts';
 import type { CheckOutcome, Stack } from '../../ledger/cluster/cluster-types.ts';
-import { isRehearsal } from '../../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../ledger/settings/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import { archOfKey } from '../../stacks.ts';
 import {

@@ -4,7 +4,7 @@ import { PROVIDER_VAR } from '../../lib/databases/servers.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import { appSites } from '../../ledger/rollouts/rollouts.ts';
-import { predates } from '../../ledger/safeguards/fold-safeguards.ts';
+import { predates } from '../../ledger/settings/fold-settings.ts';
 import { hasImage } from '../../deploys/stack/default-stack.ts';
 import { runsContainers } from '../../deploys/stack/stack-order.ts';
 import { NEWEST_STACK } from '../../stacks.ts';

@@ -3,7 +3,7 @@ import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
 import { failoverChoice } from '../../ledger/protection/opt-outs.ts';
 import { POLICY_OFF, policyOf } from '../../ledger/protection/policy.ts';
 import type { Policy } from '../../ledger/protection/protection-types.ts';
-import { predates } from '../../ledger/safeguards/fold-safeguards.ts';
+import { predates } from '../../ledger/settings/fold-settings.ts';
 import { isSameSealed } from '../../ledger/same-sealed.ts';
 import type { View } from '../../ledger/view.ts';
 import { failsOver, writerOf } from '../../ledger/volumes/holders.ts';

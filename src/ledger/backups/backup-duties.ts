@@ -7,7 +7,7 @@ import {
   FORMAT_WITH_UPKEEP,
   FORMAT_WITH_VERIFIED_COPIES,
 } from '../format.ts';
-import { isRehearsal } from '../safeguards/standing.ts';
+import { isRehearsal } from '../settings/standing.ts';
 import type { View } from '../view.ts';
 import type { BackupRun, BackupSchedule, BackupSubject } from './backup-types.ts';
 import { policyOf } from '../protection/policy.ts';

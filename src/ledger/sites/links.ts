@@ -2,7 +2,7 @@ import { remembered } from '../../lib/collections/remembered.ts';
 import { notFound } from '../../errors.ts';
 import type { View } from '../view.ts';
 import type { Link, SiteId, Sites } from './site-types.ts';
-import { isRehearsal } from '../safeguards/standing.ts';
+import { isRehearsal } from '../settings/standing.ts';
 
 const NONE: readonly Link[] = [];
 const listed = remembered((sites: Sites): readonly Link[] => [...sites.links.values()]);

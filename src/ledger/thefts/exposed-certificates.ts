@@ -2,7 +2,7 @@ import type { App } from '../apps/app-types.ts';
 import type { Cert } from '../domains/cert-types.ts';
 import { isOrdered } from '../domains/certificate-duties.ts';
 import { wildcardDuties, wildcardFailure } from '../https/https-duties.ts';
-import { isRehearsal, REHEARSAL_HINT } from '../safeguards/standing.ts';
+import { isRehearsal, REHEARSAL_HINT } from '../settings/standing.ts';
 import type { Sealed } from '../values.ts';
 import type { View } from '../view.ts';
 import { isExposed, type Exposed } from './exposed.ts';

@@ -5,7 +5,7 @@
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { FORMAT_WITH_MONITORS } from '../../ledger/format.ts';
-import { isRehearsal } from '../../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../ledger/settings/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import { sendersAmong } from './senders.ts';
 

@@ -1,6 +1,6 @@
 import type { SiteStepsResource, UpgradeStepResource } from '../../api/hosts/upgrade-step.ts';
 import type { SiteLinks } from '../../interfaces/site-links.ts';
-import { SAFEGUARDS } from '../../ledger/safeguards/safeguard-types.ts';
+import { SAFEGUARDS } from '../../ledger/settings/setting-types.ts';
 import { linksOf } from '../../ledger/sites/links.ts';
 import type { View } from '../../ledger/view.ts';
 import { isOpen } from '../../hosts/upgrades/finish/step-lists.ts';

@@ -12,7 +12,7 @@ import type { Snapshot } from '../../../src/ledger/backups/backup-types.ts';
 import { storedBackups } from '../../../src/ledger/backups/stored-backups.ts';
 import { DEFAULT_HISTORY } from '../../../src/ledger/wal-history/history-types.ts';
 import { emptyLedger, withStoredOps } from '../../../src/ledger/ledger.ts';
-import { nextStanding } from '../../../src/ledger/safeguards/standing.ts';
+import { nextStanding } from '../../../src/ledger/settings/standing.ts';
 import { appId, clusterWithApp, NOON, testEpoch, testSigner, type TestPeer } from '../../ledger/builders.ts';
 
 const app = appId(1);

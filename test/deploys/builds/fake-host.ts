@@ -4,7 +4,7 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Stack } from '../../../src/ledger/cluster/cluster-types.ts';
 import type { Command } from '../../../src/ledger/command.ts';
 import type { Release } from '../../../src/ledger/releases/release-types.ts';
-import type { Safeguard } from '../../../src/ledger/safeguards/safeguard-types.ts';
+import type { Safeguard } from '../../../src/ledger/settings/setting-types.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { bareApp, indexesOf } from '../../helpers/bare-app.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { dutiesIn } from '../../../src/ledger/areas.ts';
 import { DEFAULT_POLICY, POLICY_OFF } from '../../../src/ledger/protection/policy.ts';
 import type { Policy } from '../../../src/ledger/protection/protection-types.ts';
-import { SAFEGUARDS } from '../../../src/ledger/safeguards/safeguard-types.ts';
+import { SAFEGUARDS } from '../../../src/ledger/settings/setting-types.ts';
 import { safeguardProblems } from '../../../src/hosts/upgrades/safeguard-steps.ts';
 import { chooseSteps, type StepAction } from '../../../src/hosts/upgrades/choose-steps.ts';
 import { listSteps } from '../../../src/hosts/upgrades/list-steps.ts';

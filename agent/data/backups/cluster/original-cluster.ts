@@ -1,6 +1,6 @@
 import { peerRef } from '../../../../src/api/peer-names.ts';
 import type { PeerId } from '../../../../src/ids.ts';
-import { nextStanding } from '../../../../src/ledger/safeguards/standing.ts';
+import { nextStanding } from '../../../../src/ledger/settings/standing.ts';
 import type { View } from '../../../../src/ledger/view.ts';
 import { BY_KITH } from '../../../lib/by-kith.ts';
 import type { Chore } from '../../../lib/chores/chore-types.ts';

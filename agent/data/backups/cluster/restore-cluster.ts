@@ -25,7 +25,7 @@ import {
   ORIGINAL_UNKNOWN,
   standingAfterRestore,
   standingNotes,
-} from '../../../../src/ledger/safeguards/standing.ts';
+} from '../../../../src/ledger/settings/standing.ts';
 import { createSigner } from '../../../../src/ledger/signing.ts';
 import { failsOver } from '../../../../src/ledger/volumes/holders.ts';
 import { lostWith } from '../../../../src/ledger/volumes/lost-volume.ts';

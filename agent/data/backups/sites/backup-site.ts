@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { explain, PlatformError } from '../../../../src/errors.ts';
 import { backupLinks, folderOfLink, writerOfFolder } from '../../../../src/ledger/backups/backup-sites.ts';
-import { isRehearsal } from '../../../../src/ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../../../src/ledger/settings/standing.ts';
 import type { SiteId, SiteLink } from '../../../../src/ledger/sites/site-types.ts';
 import { FAULT_LENGTH_MAX, USAGE_PART, usageShape } from '../../../../src/api/sites/usage-part.ts';
 import type { UsageReport } from '../../../../src/data/backup-sites/usage-types.ts';

@@ -1,7 +1,7 @@
 import { kindOf } from '../../../../src/hosts/upgrades/finish/step-lists.ts';
 import { INSTALLATION_STEPS } from '../../../../src/hosts/upgrades/installation-steps.ts';
 import { SERVER_STEPS } from '../../../../src/hosts/upgrades/server-steps.ts';
-import { SAFEGUARDS } from '../../../../src/ledger/safeguards/safeguard-types.ts';
+import { SAFEGUARDS } from '../../../../src/ledger/settings/setting-types.ts';
 import { orAbsent } from '../../api/or-absent.ts';
 import { UsageError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';

@@ -7,7 +7,7 @@ import type { OwnSight } from '../sight.ts';
 import { officeBackup } from '../../../api/sites/office-backup.ts';
 import { linksOf } from '../../../ledger/sites/links.ts';
 import { siteReleases } from '../../../api/sites/rollout.ts';
-import { isRehearsal } from '../../../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../../ledger/settings/standing.ts';
 
 /** Of all that a site can hold, which its disk may limit before its quota does. */
 const ROOM_SHARE_MIN = 0.1;

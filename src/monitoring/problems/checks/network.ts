@@ -6,7 +6,7 @@ import type { App } from '../../../ledger/apps/app-types.ts';
 import { FORMAT_WITH_WAYS_IN } from '../../../ledger/format.ts';
 import { portClaims } from '../../../ledger/published-ports/port-claims.ts';
 import { rangeText } from '../../../ledger/published-ports/port-range.ts';
-import { isRehearsal } from '../../../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../../ledger/settings/standing.ts';
 import { appOfRule } from '../../../ledger/traffic/routing-rules.ts';
 import { STOPPED_REUSE } from '../../../ledger/traffic/stopped-reuse.ts';
 import type { View } from '../../../ledger/view.ts';

@@ -1,7 +1,7 @@
 import { BASE_PART } from '../../../api/sites/base-part.ts';
 import { linkState, trustsOldKey } from '../../../api/sites/site.ts';
 import { activeBackupSchedules } from '../../../ledger/backups/backup-duties.ts';
-import { isRehearsal } from '../../../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../../ledger/settings/standing.ts';
 import { linksOf } from '../../../ledger/sites/links.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';

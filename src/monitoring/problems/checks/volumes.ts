@@ -19,7 +19,7 @@ import { backupSubjectText, backupTargetText } from '../../../ledger/backups/des
 import { failedCheck } from '../../../ledger/backups/failed-backups.ts';
 import { keepsHistory } from '../../../ledger/wal-history/history-duties.ts';
 import { isBorrowed } from '../../../ledger/protection/opt-outs.ts';
-import { isRehearsal } from '../../../ledger/safeguards/standing.ts';
+import { isRehearsal } from '../../../ledger/settings/standing.ts';
 import type { View } from '../../../ledger/view.ts';
 import { writerOf, mirrorOf } from '../../../ledger/volumes/holders.ts';
 import { homeOf } from '../../../ledger/volumes/home-of.ts';

@@ -1,6 +1,6 @@
 import type { Harm } from '../../../api/hosts/versioned-features.ts';
 import type { UnsentFact } from '../../../facts.ts';
-import { HELD_BACK, MAKE_REAL, MAY_YIELD, REHEARSAL_HINT } from '../../../ledger/safeguards/standing.ts';
+import { HELD_BACK, MAKE_REAL, MAY_YIELD, REHEARSAL_HINT } from '../../../ledger/settings/standing.ts';
 import {
   CLUSTER_ALARM,
   DOWN_MS,

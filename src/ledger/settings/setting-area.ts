@@ -11,7 +11,7 @@ import {
   type SafeguardBody,
   type SafeguardCommand,
   RESTORED_STANDINGS,
-} from './safeguard-types.ts';
+} from './setting-types.ts';
 import { markStep, settingWrittenBy } from '../upgrades/step-write.ts';
 
 export const safeguardArea: Area<SafeguardBody, SafeguardCommand> = {

@@ -7,7 +7,7 @@ import {
   SAFEGUARDS,
   type Safeguard,
   RESTORED_STANDINGS,
-} from './safeguard-types.ts';
+} from './setting-types.ts';
 
 /** The choices that admins made, by safeguard. */
 export type SafeguardsState = ReadonlyMap<string, Register<boolean>>;

@@ -1,5 +1,5 @@
 import * as formats from '../format.ts';
-import type { Safeguard } from './safeguard-types.ts';
+import type { Safeguard } from './setting-types.ts';
 
 type Need = readonly [format: number, feature: string];
 

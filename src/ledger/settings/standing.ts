@@ -10,7 +10,7 @@
 import { PlatformError } from '../../errors.ts';
 import type { DutyKind } from '../area-types.ts';
 import type { View } from '../view.ts';
-import type { ClusterStanding } from './safeguard-types.ts';
+import type { ClusterStanding } from './setting-types.ts';
 
 /** After this time, an old host that someone switches on must not displace the restored cluster. */
 const PROVISIONAL_MS = 7 * 24 * 3_600_000;
