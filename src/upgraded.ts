@@ -1,6 +1,9 @@
 /* The one check for features that wait until all members have upgraded. See docs/internals/formats.md. */
 import { PlatformError } from './errors.ts';
 import type { PeerFacts } from './facts.ts';
+import type { View } from './ledger/view.ts';
+
+export const FINISH_HINT = 'Upgrade all hosts with `kith upgrade`, then run `kith upgrade:finish`';
 
 type Announced = Pick<PeerFacts, 'peer' | 'name' | 'format'>;
 type Member = { readonly facts: Announced | null; readonly remembered?: Announced };
@@ -25,5 +28,16 @@ export function mustHaveUpgraded(members: readonly Member[], format: number, fea
   if (older === undefined) return;
   throw new PlatformError('conflict', `"${older.name}" runs an older agent, which ignores ${feature}`, {
     hint: 'Upgrade Kith on that host first: see `kith help upgrade`. If it is gone for good, see `kith help peers:remove`',
+  });
+}
+
+/**
+ * Refuses a feature that is newer than the cluster's format.
+ * @param feature completes "Cannot use …"
+ */
+export function mustHaveFormat(view: Pick<View, 'format'>, format: number, feature: string): void {
+  if (view.format >= format) return;
+  throw new PlatformError('conflict', `Cannot use ${feature} until the upgrade of Kith is finished`, {
+    hint: FINISH_HINT,
   });
 }

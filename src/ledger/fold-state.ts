@@ -27,6 +27,7 @@ import {
   type FoldersState,
 } from './folders/fold-folders.ts';
 import type { FoldOp, OpGraph } from './fold-op.ts';
+import { OLDEST_FORMAT } from './format.ts';
 import type { IssuedState } from './issued/fold-issued.ts';
 import { LayeredMap } from './layered-map.ts';
 import { toChannels, toHeartbeats, type ChannelsState } from './notifications/fold-notify.ts';
@@ -99,6 +100,7 @@ export type FoldState = ClusterState & {
 
 /** State that belongs to the cluster rather than to one app. */
 export type ClusterState = {
+  readonly format: number;
   readonly access: AccessState;
   readonly issued: IssuedState;
   readonly credentials: CredentialsState;
@@ -141,6 +143,7 @@ export function emptyState(): FoldState {
     domains: new Map(),
     addonNames: new Map(),
     ports: NO_PORT_NUMBERS,
+    format: OLDEST_FORMAT,
     access: noAccess(),
     issued: { passes: new Map(), endings: new Map() },
     credentials: new Map(),
@@ -199,6 +202,7 @@ export function toView(
   return {
     cluster: founding?.cluster ?? null,
     clusterName: founding?.body.name ?? '',
+    format: Math.max(state.format, founding?.body.format ?? OLDEST_FORMAT),
     ca: hasSameMembers && previous.state.ca === state.ca ? previous.view.ca : toCa(state.ca, membership),
     members,
     invites: hasSameAccess && hasSameMembers ? previous.view.invites : toInvites(access, membership),

@@ -35,6 +35,8 @@ import type { Policy } from './protection/protection-types.ts';
 export type View = {
   readonly cluster: ClusterId | null;
   readonly clusterName: string;
+  /** The format that every member has. It only rises, and gates new features, joins and downgrades. */
+  readonly format: number;
   readonly ca: ClusterCa | null;
   readonly members: ReadonlyMap<PeerId, Member>;
   readonly invites: ReadonlyMap<string, Invite>;

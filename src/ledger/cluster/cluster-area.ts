@@ -1,7 +1,7 @@
 import { anywhere, type Area } from '../area.ts';
 import { clusterBodies } from './cluster-bodies.ts';
 import type { ClusterBody, ClusterCommand } from './cluster-types.ts';
-import { admitMember, foundCluster, removeMember } from './decide-cluster.ts';
+import { admitMember, foundCluster, raiseFormat, removeMember } from './decide-cluster.ts';
 import { allowNetwork } from './decide-network.ts';
 import { checkStack, orderStack, setStack } from './decide-stack.ts';
 import { applyNetwork } from './fold-networks.ts';
@@ -15,6 +15,7 @@ export const clusterArea: Area<ClusterBody, ClusterCommand> = {
   bodies: clusterBodies,
   folds: {
     'cluster.found': judgedBefore,
+    'cluster.format': (state, _op, { format }) => ({ format: Math.max(state.format, format) }),
     'member.admit': judgedBefore,
     'member.remove': judgedBefore,
     'stack.set': (state, op, body) => ({ stacks: applyStack(state.stacks, op, body) }),
@@ -24,6 +25,7 @@ export const clusterArea: Area<ClusterBody, ClusterCommand> = {
   },
   commands: {
     'cluster.found': { home: anywhere, decide: foundCluster },
+    'cluster.format': { home: anywhere, decide: raiseFormat },
     // Routed by invite, so that an invite admits only one host even if two present it to different peers.
     'member.admit': { home: ({ invite }) => invite, decide: admitMember },
     'member.remove': { home: anywhere, decide: removeMember },

@@ -10,7 +10,9 @@ export const clusterBodies: BodySchemas<ClusterBody> = {
     caCert: text(65_536),
     caKey: bytes,
     safeguards: z.array(name).optional(),
+    format: count.exactOptional(),
   }),
+  'cluster.format': z.object({ format: count }),
   'member.admit': z.object({
     peer,
     invite: name.nullable(),

@@ -12,7 +12,10 @@ export type ClusterBody =
       readonly caKey: Sealed;
       /** The safeguards that the cluster starts with. Absent before version 6. */
       readonly safeguards?: readonly string[] | undefined;
+      readonly format?: number;
     }
+  /** Raises the cluster's format. The highest counts. */
+  | { readonly kind: 'cluster.format'; readonly format: number }
   | {
       readonly kind: 'member.admit';
       readonly peer: PeerId;
@@ -52,7 +55,11 @@ export type ClusterCommand =
       readonly key: string;
       readonly safeguards?: readonly string[];
       readonly policy?: Policy;
+      /** `FORMAT` by default. */
+      readonly format?: number;
     }
+  /** Does nothing unless it raises the format. The caller checks that all members have it. */
+  | { readonly type: 'cluster.format'; readonly format: number }
   | {
       readonly type: 'member.admit';
       readonly peer: PeerId;

@@ -3,6 +3,7 @@ import { heightsOf, type AuthorLogs } from '../author-logs.ts';
 import type { CommandContext, CommandOf } from '../command.ts';
 import { draftRef } from '../draft-ref.ts';
 import type { Fold } from '../fold-state.ts';
+import { FORMAT } from '../format.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { safeKeyDrafts } from '../thefts/decide-theft.ts';
@@ -18,12 +19,19 @@ export function foundCluster({ view }: Fold, command: CommandOf<'cluster.found'>
       `Cannot create a cluster: this peer already belongs to "${view.cluster}"`,
     );
   }
-  const { name, caCert, caKey, key, safeguards, policy } = command;
+  const { name, caCert, caKey, key, safeguards, policy, format = FORMAT } = command;
   return [
-    { parents: [], body: { kind: 'cluster.found', name, caCert, caKey, ...(safeguards && { safeguards }) } },
+    {
+      parents: [],
+      body: { kind: 'cluster.found', name, caCert, caKey, format, ...(safeguards && { safeguards }) },
+    },
     { parents: [], body: { kind: 'key.rotate', key } },
     ...(policy === undefined ? [] : [{ parents: [], body: { kind: 'protection.set', policy } } as const]),
   ];
+}
+
+export function raiseFormat({ view }: Fold, { format }: CommandOf<'cluster.format'>): readonly OpDraft[] {
+  return format > view.format ? [{ parents: [], body: { kind: 'cluster.format', format } }] : [];
 }
 
 export function createInvite({ view }: Fold, command: CommandOf<'invite.create'>): readonly OpDraft[] {

@@ -13,6 +13,8 @@ export const CLUSTER_TELLERS = {
     ...(tookMs !== undefined && { tookMs }),
   }),
   'cluster.found': () => forViewers(did('found', change`Created the cluster`)),
+  'cluster.format': () =>
+    forViewers(tell('update', 'good')`Turned on the features of the new version of Kith`),
   'member.admit': ({ peer }, { author }) =>
     peer === author ? null : forViewers(did('join', change`${{ host: peer }} joined the cluster`)),
   'member.remove': ({ peer }) => forViewers(change`Removed the host ${{ host: peer }}`),
