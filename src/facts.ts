@@ -34,9 +34,9 @@ export type DynoFact = {
   readonly crashes: number;
   /** The last of them was an exit with status 0. Absent for web dynos, which must keep running. */
   readonly hasEnded?: true;
-  /** Since format 23: the last crash came because a health check did not pass in time. */
+  /** The last crash came because a health check did not pass in time. */
   readonly wasOverdue?: true;
-  /** Since format 23: this dyno has not passed its health check in time, but keeps running. */
+  /** This dyno has not passed its health check in time, but keeps running. */
   readonly isOverdue?: true;
   /** The dyno is a day old or on an old stack image, and is being replaced by a new one of the same generation. */
   readonly cycling?: true;
@@ -147,8 +147,8 @@ export type PeerFacts = {
   readonly series?: string;
   readonly name: string;
   readonly version: string;
-  /** Data format version, which determines the op kinds that the peer knows (see `docs/internals/formats.md`). Defaults to 1. */
-  readonly format?: number;
+  /** Data format version, which determines the op kinds that the peer knows (see `docs/internals/formats.md`). */
+  readonly format: number;
   /** An `OldInstallation`, if the installed Kith is older than the agent. Newer peers may report other values. */
   readonly oldInstallation?: string;
   readonly arch: string;
@@ -241,7 +241,7 @@ export type PeerFacts = {
   readonly shy: readonly SlotKey[];
 };
 
-/** Whether a host can use Docker, and how far its build of a stack is. Older agents do not say. */
+/** Whether a host can use Docker, and how far its build of a stack is. */
 export type DockerFact = {
   /** `off` by its settings, `absent`, `broken` or `usable`. A usable one may be `building`, `failed` or `switching`. */
   readonly state: string;

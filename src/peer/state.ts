@@ -37,6 +37,8 @@ export type PeerIdentity = {
   readonly cluster: ClusterId;
   /** Incremented at each start. The shell persists it before starting the state machine. */
   readonly incarnation: number;
+  /** The simulator announces other formats than this agent's. */
+  readonly format?: number;
   /** A unique id for this run of the agent. */
   readonly run?: string;
   /** A router of another version is still serving, and may not report activity. */
@@ -48,7 +50,6 @@ export type PeerIdentity = {
     PeerFacts,
     | 'name'
     | 'version'
-    | 'format'
     | 'oldInstallation'
     | 'arch'
     | 'runtime'

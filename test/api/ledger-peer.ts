@@ -27,6 +27,7 @@ import type { ExecSpec } from '../../src/interfaces/runtime.ts';
 import { frameEcho } from './frame-echo.ts';
 import type { Unplaced } from '../../src/dynos/placement/types.ts';
 import type { Examination } from '../../src/monitoring/problems/problem-types.ts';
+import { FORMAT } from '../../src/ledger/format.ts';
 
 const SEALED = 'sealed ';
 
@@ -226,6 +227,7 @@ export class LedgerPeer implements LocalPeer {
       counter: 1,
       name: 'attic',
       version: '0.1.0',
+      format: FORMAT,
       arch: 'x64',
       runtime: 'process',
       isolation: 'none',

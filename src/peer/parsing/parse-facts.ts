@@ -159,7 +159,7 @@ const facts = z.looseObject({
   series: z.string().max(64).exactOptional(),
   name: z.string().max(256),
   version: z.string().max(64),
-  format: z.number().int().min(1).exactOptional(),
+  format: z.number().int().min(1),
   arch: z.string().max(32),
   runtime: z.string().max(64),
   isolation: z.string().max(512),

@@ -8,6 +8,7 @@ import {
   type Plan,
   type PlacementState,
 } from '../../../src/dynos/placement/plan.ts';
+import { FORMAT } from '../../../src/ledger/format.ts';
 
 /** Builds a slot from a name such as `blog/web.1`. The default generation is `g1`. */
 export function wantedSlot(name: string, patch: Partial<WantedSlot> = {}): WantedSlot {
@@ -69,6 +70,7 @@ export function peerFacts(peer: string, patch: Partial<PeerFacts> = {}): PeerFac
     counter: 0,
     name: peer,
     version: '0.1.0',
+    format: FORMAT,
     arch: 'x64',
     runtime: 'process',
     isolation: '',
