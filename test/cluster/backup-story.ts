@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { must, run } from '../../scripts/lib/kith.ts';
 import type { FolderResource } from '../../src/api/data/folder.ts';
-import { FORMAT_WITH_FOLDER_BACKUPS, FORMAT_WITH_MIRRORS } from '../../src/ledger/format.ts';
 import { answers } from './apps.ts';
 import { Cluster, reportFailures, SOON } from './cluster.ts';
 import { fixture, OLD_PASSPHRASE } from './old-agents.ts';
@@ -44,7 +43,8 @@ export function testBackup(version: number, installation?: Installation): void {
     expect(await fresh.kith(['redis:cli', '-a', 'blog', 'REDIS', 'INCR', 'visits'])).toMatch(/\b43\b/);
   });
 
-  if (version < FORMAT_WITH_MIRRORS) return;
+  // The oldest backup has no PostgreSQL.
+  if (version < 13) return;
 
   test('PostgreSQL has its rows, and takes more', LONG, async () => {
     const sql = "INSERT INTO posts (title) VALUES ('Back'); SELECT id || '=' || title FROM posts ORDER BY id";
@@ -53,7 +53,7 @@ export function testBackup(version: number, installation?: Installation): void {
     expect(rows).toMatch(/1=Hello\s+2=Grüße\s+\d+=Back\s/);
   });
 
-  if (version < FORMAT_WITH_FOLDER_BACKUPS) return;
+  if (version < 23) return;
 
   test('a host folder can be filled on a new disk', LONG, async () => {
     const disk = join(cluster.dir, 'films');

@@ -1,5 +1,4 @@
 // @module-tag python
-// @module-tag zstd
 import { linkSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFailed, test } from 'vitest';
@@ -7,13 +6,12 @@ import { eventually } from '../helpers/eventually.ts';
 import { blobIds } from '../peer/wires.ts';
 import { answers, deploy, formationMet, writeApp } from './apps.ts';
 import { Cluster, inviteOf, WAIT_MS } from './cluster.ts';
-import { unpackAgent } from './old-agents.ts';
 import type { Peer } from './peer.ts';
 
 const cluster = new Cluster(3);
 afterAll(() => cluster[Symbol.dispose]());
 
-/** Scales up by one until each of `hosts` has a dyno. The old agent takes the share of a host that is busy for a moment. */
+/** Scales up by one until each of `hosts` has a dyno. Another may take the share of a host that is busy for a moment. */
 async function spreadOver(peer: Peer, hosts: readonly Peer[]): Promise<void> {
   const scale = async (count: number) => {
     await peer.kith(['ps:scale', `web=${count}`, '-a', 'blog']);
@@ -30,35 +28,20 @@ async function spreadOver(peer: Peer, hosts: readonly Peer[]): Promise<void> {
   );
 }
 
-test(
-  'a peer with 25,000 blobs shares an app with a current agent and the oldest one',
-  { timeout: 480_000 },
-  async () => {
-    onTestFailed(({ task }) => cluster.reportFailure(task.name));
-    const [ash, birch, cedar] = [cluster.peer('ash'), cluster.peer('birch'), cluster.peer('cedar')];
-    const empty = join(cluster.dir, 'empty');
-    writeFileSync(empty, '');
-    mkdirSync(join(ash.dir, 'blobs'), { recursive: true, mode: 0o700 });
-    for (const id of blobIds(25_000)) linkSync(empty, join(ash.dir, 'blobs', id));
-    await ash.start();
-    // The others join later, so only facts can tell them who holds the slug.
-    await deploy(ash, 'blog', writeApp(join(cluster.dir, 'blog')));
-    const old = await unpackAgent(1, join(cluster.dir, 'old'));
-    const program = join(old, 'cli', 'kith');
-    // The old agent would serve the app's private name to everyone. Its refusal leaves the invite unused.
-    const invite = await inviteOf(ash);
-    await expect(birch.start({ args: ['--join', invite], program })).rejects.toThrow(Error);
-    expect(birch.logTail()).toMatch(/uses private names[^]*use the same invite/);
-    await birch.start({ args: ['--join', await inviteOf(ash, '--allow-older')], program });
-    await spreadOver(birch, [ash, birch]);
-    await cedar.start({ args: ['--join', invite] });
-    await spreadOver(cedar, cluster.peers);
-    for (const peer of cluster.peers) await answers(peer, 'blog', /^one web/);
-    expect((await cedar.tryKith(['doctor'])).stdout).not.toContain('could not send');
-    // The old agent still holds back a rule while it is off and no peer has its facts.
-    for (const peer of cluster.peers) await peer.stop();
-    await ash.start();
-    const refused = await ash.tryKith(['routing:set', 'allow=10.0.0.0/8', '-a', 'blog']);
-    expect(refused.stderr).toContain('"birch" runs an older agent');
-  },
-);
+test('a peer with 25,000 blobs shares an app with hosts that join later', { timeout: 480_000 }, async () => {
+  onTestFailed(({ task }) => cluster.reportFailure(task.name));
+  const [ash, birch, cedar] = [cluster.peer('ash'), cluster.peer('birch'), cluster.peer('cedar')];
+  const empty = join(cluster.dir, 'empty');
+  writeFileSync(empty, '');
+  mkdirSync(join(ash.dir, 'blobs'), { recursive: true, mode: 0o700 });
+  for (const id of blobIds(25_000)) linkSync(empty, join(ash.dir, 'blobs', id));
+  await ash.start();
+  // The others join later, so only facts can tell them who holds the slug.
+  await deploy(ash, 'blog', writeApp(join(cluster.dir, 'blog')));
+  await birch.start({ args: ['--join', await inviteOf(ash)] });
+  await spreadOver(birch, [ash, birch]);
+  await cedar.start({ args: ['--join', await inviteOf(ash)] });
+  await spreadOver(cedar, cluster.peers);
+  for (const peer of cluster.peers) await answers(peer, 'blog', /^one web/);
+  expect((await cedar.tryKith(['doctor'])).stdout).not.toContain('could not send');
+});

@@ -1,6 +1,6 @@
 // @module-tag python
 // @module-tag zstd
-/* One agent of format version 1 (birch) and two current ones use each other's peer services. */
+/* One agent of the previous release (birch) and two current ones use each other's peer services. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
@@ -9,6 +9,7 @@ import { answers, deploy, formationMet, writeApp } from './apps.ts';
 import { Cluster, inviteOf, WAIT_MS } from './cluster.ts';
 import { unpackAgent } from './old-agents.ts';
 import type { Peer } from './peer.ts';
+import { OLDEST_FORMAT } from '../../src/ledger/format.ts';
 
 const APP = 'mixed';
 const cluster = new Cluster(3);
@@ -16,10 +17,10 @@ const [ash, birch, cedar] = [cluster.peer('ash'), cluster.peer('birch'), cluster
 const kith = (peer: Peer, command: string, ...args: string[]) => peer.kith([command, '-a', APP, ...args]);
 
 beforeAll(async () => {
-  const old = await unpackAgent(1, join(cluster.dir, 'old'));
-  await ash.start();
-  await birch.start({ args: ['--join', await inviteOf(ash)], program: join(old, 'cli', 'kith') });
-  await cedar.start({ args: ['--join', await inviteOf(birch)] });
+  const old = await unpackAgent(OLDEST_FORMAT, join(cluster.dir, 'old'));
+  await birch.start({ program: join(old, 'cli', 'kith') });
+  await ash.start({ args: ['--join', await inviteOf(birch)] });
+  await cedar.start({ args: ['--join', await inviteOf(ash)] });
   await cluster.allAlive();
   await deploy(ash, APP, writeApp(join(cluster.dir, APP)));
   // The volume decides which peer runs the web dyno and its one-offs.
@@ -40,10 +41,7 @@ test.for([
     notes: 'birch\ncedar\n',
   },
 ])('$what', async ({ client, server, notes }) => {
-  // On the old agent, an earlier one-off holds the volume for a moment after it has exited.
-  await eventually(() => kith(client, 'volumes:move', 'data', server.name).then(() => true), {
-    withinMs: WAIT_MS,
-  });
+  await kith(client, 'volumes:move', 'data', server.name);
   await formationMet(client, APP, 1, ([dyno]) => dyno?.peer.name === server.name);
   await answers(client, APP, /^one web\.1/, `/at-${server.name}`);
   await eventually(

@@ -17,7 +17,7 @@ const THEIR_NODE = `node-linux-${process.arch}@24.21.0`;
 /** The environment that opens the archived backups. */
 export const OLD_PASSPHRASE = { KITH_BACKUP_PASSPHRASE: 'twelve green apples' } as const;
 
-/** Unpacks an old agent, which runs with its own Node and the current libraries. */
+/** Unpacks an old agent, which runs with its own Node and the current libraries. Only some formats have one. */
 export async function unpackAgent(version: number, to: string): Promise<string> {
   mkdirSync(to);
   must(await run('tar', ['--extract', '--zstd', '--file', fixture(`agent-${version}`), '-C', to]));

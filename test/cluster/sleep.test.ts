@@ -4,8 +4,7 @@ import { expect, test } from 'vitest';
 import { appRequest } from '../../scripts/lib/app-request.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { answers, deploy, writeApp } from './apps.ts';
-import { SOON, inviteOf, useCluster, WAIT_MS } from './cluster.ts';
-import { unpackAgent } from './old-agents.ts';
+import { SOON, useCluster, WAIT_MS } from './cluster.ts';
 import { Heroku } from '../heroku-cli/heroku.ts';
 
 const APP = 'blog';
@@ -44,19 +43,4 @@ test('requests are held while the app wakes, even at a peer whose agent restarts
   await birch.start();
   expect(await Promise.all(held)).toEqual(bodies.map((body) => ({ status: 200, body })));
   await expect.poll(() => kith('logs'), SOON).toContain('heroku[web.1]: Unidling');
-});
-
-test('the app wakes when an agent joins that could not wake it', { ...SLOW, tags: ['zstd'] }, async () => {
-  const old = await unpackAgent(1, join(cluster.dir, 'old'));
-  const elder = cluster.stranger('elder');
-  await asleep();
-  await elder.start({
-    args: ['--join', await inviteOf(ash, '--allow-older')],
-    program: join(old, 'cli', 'kith'),
-  });
-  await answers(elder, APP, /^one web\.1/);
-  await eventually(async () => (await states()) === 'up,up', { withinMs: WAIT_MS });
-  await expect
-    .poll(async () => (await ash.tryKith(['ps:autosleep', '-a', APP])).stderr, SOON)
-    .toContain('"elder" runs an older agent');
 });

@@ -15,6 +15,7 @@ import { Cluster, inviteOf, WAIT_MS } from './cluster.ts';
 import type { Installation } from './peer.ts';
 import { Repo } from './repo.ts';
 import { fixture, unpackAgent } from './old-agents.ts';
+import { OLDEST_FORMAT } from '../../src/ledger/format.ts';
 
 /** See `docs/internals/formats.md`. */
 export const VERSIONS = [
@@ -55,7 +56,7 @@ function kindsOf(version: number): readonly string[] {
   return [...kinds.matchAll(/`([^`]+)`/g)].map(([, kind = '']) => kind);
 }
 
-/** Declares the tests in which today's agent opens an earlier version's data, and works beside its agent. */
+/** Declares the tests in which today's agent opens an earlier version's data, and works beside the previous release. */
 export function testVersion(version: number, installation?: Installation): void {
   const cluster = new Cluster(2, {}, installation);
   const ash = cluster.peer('ash');
@@ -119,6 +120,15 @@ export function testVersion(version: number, installation?: Installation): void 
     expect(await repo.refsAt(ash, 'pushed')).toContain('refs/heads/main');
   });
 
+  test('the old app takes new vars, and a new app can be deployed', LONG, async () => {
+    await ash.kith(['config:set', 'GREETING=Moin', '-a', 'blog']);
+    await answers(ash, 'blog', /^one web\.1 Moin$/);
+    await deploy(ash, 'later', writeApp(join(cluster.dir, 'later'), 'later'));
+    await answers(ash, 'later', /^later web/);
+  });
+
+  if (version < OLDEST_FORMAT) return;
+
   test('old and current agents deploy and serve through each other', LONG, async () => {
     const old = await unpackAgent(version, join(cluster.dir, 'old'));
     await birch.start({
@@ -126,16 +136,12 @@ export function testVersion(version: number, installation?: Installation): void 
       program: join(old, 'cli', 'kith'),
     });
     await cluster.allAlive();
-    if (version < 4) {
-      const canary = await ash.tryKith(['ps:canary', 'next=5%', '-a', 'blog']);
-      expect(canary.stderr).toContain('runs an older agent, which ignores canaries');
-    }
     for (const [peer, other, app] of [
       [ash, birch, 'new-made'],
       [birch, ash, 'old-made'],
     ] as const) {
       await deploy(peer, app, writeApp(join(cluster.dir, app), app));
-      // An older agent confirms no change, and may take both dynos while the other host is busy.
+      // One host may take both dynos while the other is busy.
       await eventually(
         async () => {
           await peer.kith(['ps:scale', 'web=1', '-a', app]);
@@ -154,13 +160,6 @@ export function testVersion(version: number, installation?: Installation): void 
       { withinMs: WAIT_MS },
     );
     for (const peer of [ash, birch]) await answers(peer, 'blog', /^one web\.1 Servus$/);
-  });
-
-  test('a command that the old agent does not know succeeds for every app', LONG, async () => {
-    for (const app of ['blog', 'new-made', 'old-made']) {
-      const formation = await ash.call(`/kith/apps/${app}/formation/web/pin`, { method: 'DELETE' });
-      expect(formation).toMatchObject({ type: 'web' });
-    }
   });
 }
 

@@ -225,72 +225,30 @@ test('a first copy that a kill has left half applied does not count, and continu
   expect(sh(`ls ${HELD}/stage ${HELD}/batches | grep -c '^[0-9I]' || true`)).toBe('0\n');
 });
 
-test('an older agent sees only rounds that are in the files', { tags: ['zstd'] }, async () => {
-  const { hosts, sh, image, round, trees, mirrored, crash } = await start();
+test('applies the batches that an older holder has left', { tags: ['zstd'] }, async () => {
+  const { hosts, sh, image, round, trees, mirrored, crash, restartWriter } = await start();
   const older = await engineOfFormat15(hosts.dir);
-  const write = async () => {
-    sh('echo 1 >> a/data/f');
-    await round().catch(round);
-  };
-  await write();
-  await write();
-  const killed = image();
-  hosts.engines = { b: older };
+  hosts.engines = { a: older, b: older };
   await hosts.restart('b');
-  expect(await mirrored()).toEqual(trees());
-
-  await crash(killed);
-  expect(hosts.b.held()).toMatchObject([{ instant: null }]);
+  await restartWriter();
+  await round();
+  const disk = await hosts.b.holdStill(VOLUME, async () => {
+    for (const name of ['f', 'g']) {
+      sh(`echo 1 > a/data/${name}`);
+      await round();
+    }
+    return image();
+  });
   hosts.engines = {};
-  await crash();
+  await crash(
+    disk,
+    `test $(ls ${HELD}/batches | wc -l) = 2; echo 1 | tee ${HELD}/batches/{incoming,9.unconfirmed.0}`,
+  );
   expect(await mirrored()).toEqual(trees());
-
-  // Once the older agent has worked on the files, the journal's rounds must not come back.
-  hosts.engines = { b: older };
-  await crash(killed);
-  hosts.onFreeze = () => void (hosts.isAdmitted = false);
-  await expect(write()).rejects.toThrow('does not expect');
-  [hosts.onFreeze, hosts.isAdmitted] = [() => undefined, true];
-  const interrupted = image();
-  await write();
-  hosts.engines = {};
-  await crash();
-  expect(await mirrored()).toEqual(trees());
-  await crash(interrupted);
-  expect(hosts.b.held()).toMatchObject([{ instant: null }]);
-  await write();
-  await write();
+  expect(sh(`ls ${HELD}/batches`)).toBe('');
+  await restartWriter();
+  sh('echo 2 >> a/data/f');
+  await round().catch(round);
   await crash();
   expect(await mirrored()).toEqual(trees());
 });
-
-test(
-  'applies the batches that an older holder has left, and takes rounds from an older writer',
-  { tags: ['zstd'] },
-  async () => {
-    const { hosts, sh, image, round, trees, mirrored, crash, restartWriter } = await start();
-    const older = await engineOfFormat15(hosts.dir);
-    hosts.engines = { a: older, b: older };
-    await hosts.restart('b');
-    await restartWriter();
-    await round();
-    const disk = await hosts.b.holdStill(VOLUME, async () => {
-      for (const name of ['f', 'g']) {
-        sh(`echo 1 > a/data/${name}`);
-        await round();
-      }
-      return image();
-    });
-    hosts.engines = { a: older };
-    await crash(
-      disk,
-      `test $(ls ${HELD}/batches | wc -l) = 2; echo 1 | tee ${HELD}/batches/{incoming,9.unconfirmed.0}`,
-    );
-    expect(await mirrored()).toEqual(trees());
-    expect(sh(`ls ${HELD}/batches`)).toBe('');
-    sh('echo 2 >> a/data/f');
-    await round().catch(round);
-    await crash();
-    expect(await mirrored()).toEqual(trees());
-  },
-);
