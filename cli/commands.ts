@@ -11,7 +11,7 @@ export type CommandEntry = {
   readonly load: () => Promise<Command>;
 };
 
-/** Other names, which help omits. Scripts use them, so none is ever removed. */
+/** Other names, which the manual lists and help omits. */
 export const ALIASES: Readonly<Record<string, string>> = {
   // Familiar from Heroku's CLI.
   'addons:add': 'addons:create',
@@ -60,7 +60,10 @@ export const ALIASES: Readonly<Record<string, string>> = {
   'names:unset': 'names:leave',
   'networks:add': 'networks:allow',
   'networks:remove': 'networks:refuse',
-  // Earlier names.
+};
+
+/** They work, because the manual of 0.24.0 shows them. No text names them, so that a later release may drop them. */
+export const EARLIER_NAMES: Readonly<Record<string, string>> = {
   acme: 'certs:issuer',
   'acme:dns:remove': 'certs:dns:unset',
   'acme:dns:set': 'certs:dns:set',
@@ -91,11 +94,14 @@ export const ALIASES: Readonly<Record<string, string>> = {
   'services:update': 'catalogue:set',
 };
 
+const OTHER_NAMES = { ...ALIASES, ...EARLIER_NAMES };
 const SECTIONS = Object.values(GROUPS).flat();
 
 /** Looks up a command by name or alias. */
 export function findCommand(name: string): CommandEntry | null {
-  const [meant = name, ...implied] = Object.hasOwn(ALIASES, name) ? (ALIASES[name]?.split(' ') ?? []) : [];
+  const [meant = name, ...implied] = Object.hasOwn(OTHER_NAMES, name)
+    ? (OTHER_NAMES[name]?.split(' ') ?? [])
+    : [];
   for (const { commands } of [...SECTIONS, { commands: HIDDEN }]) {
     const summary = Object.hasOwn(commands, meant) ? commands[meant] : undefined;
     if (summary !== undefined) return { name: meant, summary, implied, load: () => loadCommand(meant) };

@@ -87,7 +87,7 @@ async function tryEntry(
   const answers = entry.asks.map(
     (ask) => `--set=${ask.name}=${ask.kind === 'folder' && ask.default === null ? folder : exampleFor(ask)}`,
   );
-  await runKith(agent, 'services:install', name, '--mirror', registry.host, '--allow', 'all', ...answers);
+  await runKith(agent, 'catalogue:install', name, '--mirror', registry.host, '--allow', 'all', ...answers);
   const page = async (): Promise<string> =>
     main.type === 'web'
       ? (await appRequest(agent.ready.http, name)).body
@@ -101,7 +101,7 @@ async function tryEntry(
   );
   const saved = backups.filter(({ app, status }) => app?.name.startsWith(name) && status === 'succeeded');
   assert.equal(new Set(saved.map(({ subject }) => subject)).size, backedUp);
-  assert.match(await runKith(agent, 'services:update', name), /Nothing to update/);
+  assert.match(await runKith(agent, 'catalogue:set', name), /Nothing to update/);
   return 'installed, responds and is backed up';
 }
 

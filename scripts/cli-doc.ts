@@ -18,7 +18,7 @@ commands for one app take \`--app\` and \`--remote\`: see [CLI settings](setting
 the resource that the API returns. Most commands can [run at a site](../sites/links.md) with \`--site\`.
 
 A host is \`--peer NAME\`. \`--off\` turns off what a command turned on, and \`:unset\` resets a setting. A step that loses data asks for the name of
-the thing, or takes \`--confirm NAME\`. Heroku's commands keep Heroku's form. Earlier names still work as [aliases](#aliases).
+the thing, or takes \`--confirm NAME\`. Heroku's commands keep Heroku's form. Some commands have [aliases](#aliases).
 `;
 
 /** Flags covered by the introduction and omitted from the tables. */
@@ -52,8 +52,7 @@ function aliasSection(): string {
   const rows = [...Map.groupBy(Object.keys(ALIASES), (alias) => ALIASES[alias])].map(
     ([name = '', aliases]) => [aliases.map(code).join(', '), code(name)],
   );
-  const note = 'If an older CLI does not know a command that a hint names, use its alias.';
-  return `## Aliases\n\n${note}\n\n${markdownTable(['Alias', 'Command'], rows)}`;
+  return `## Aliases\n\n${markdownTable(['Alias', 'Command'], rows)}`;
 }
 
 export async function settingsPage(): Promise<string> {

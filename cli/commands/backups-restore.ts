@@ -1,4 +1,3 @@
-import { olderSubjectName } from '../../src/lib/reports/older-texts.ts';
 import { siteOfTarget, parseAppAndName } from '../lib/data/backups.ts';
 import type { Client } from '../lib/api/client.ts';
 import { orAbsent } from '../lib/api/or-absent.ts';
@@ -83,7 +82,7 @@ export default defineCommand({
     }
     if (into !== null && backup.type !== 'database') await mustNotBeAddon(api, backup, into);
     const what = `${path === undefined ? '' : `${path} in `}${flags.into ?? backup.subject}`;
-    const name = into?.name ?? backup.subject_name ?? olderSubjectName(backup.subject) ?? app;
+    const name = into?.name ?? backup.subject_name ?? app;
     await confirm(
       world,
       [name, app],

@@ -18,7 +18,6 @@ import { consentOf, type EvidencePath } from '../../src/api/hosts/evidence.ts';
 export default defineCommand({
   args: { dead: { is: 'required', summary: 'name or id of the dead peer' } },
   flags: {
-    with: { isOld: true, sameAs: 'peer', summary: 'the same as --peer' },
     peer: { value: 'PEER', summary: 'host for the volumes that come from backups (default: Kith chooses)' },
     confirm: confirmFlag('NAME', 'name of the dead peer, to confirm'),
     force: FORCE_FLAG,
@@ -52,7 +51,7 @@ export default defineCommand({
       volumesToRecover(dead),
       (volume) =>
         requestRecovery(context, volume, {
-          peer: flags.peer ?? flags.with,
+          peer: flags.peer,
           ...(state !== null && { replaces: id }),
           ...consentOf(flags.force),
         }),

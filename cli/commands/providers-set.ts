@@ -5,13 +5,12 @@ import { changeSetting, SETTING_ARGS } from '../lib/data/provider-settings.ts';
 
 export default defineCommand({
   args: SETTING_ARGS,
-  flags: { unset: { kind: 'boolean', isOld: true, summary: 'remove the setting' } },
   details:
     'Prompts for the value or reads it from stdin. Settings can contain passwords, and other users could see those on a command line.',
   examples: ['kith providers:set kith-postgresql server', 'kith providers:set kith-redis server < redis-url'],
   async run(context) {
-    const { args, flags, world } = context;
-    const value = flags.unset ? null : await readSecret(world, `${args.name} of ${args.provider}: `);
+    const { args, world } = context;
+    const value = await readSecret(world, `${args.name} of ${args.provider}: `);
     if (value === '') {
       throw new UsageError(
         'No value was given',

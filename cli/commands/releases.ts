@@ -1,4 +1,3 @@
-import { isOlderRollback } from '../../src/lib/reports/older-texts.ts';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
@@ -35,7 +34,7 @@ export default defineCommand({
         release.current ? screen.paint.green(releaseName(screen, release)) : releaseName(screen, release),
         ...(hasVersions ? [release.image_version ?? ''] : []),
         paintStatus(screen, release),
-        (release.rollback ?? isOlderRollback(release.description))
+        release.rollback
           ? release.description.replace(/\S+$/, (label) =>
               releaseName(screen, releases.find((each) => each.label === label) ?? { label }),
             )

@@ -1,5 +1,5 @@
 /*
- * Hints are written for a terminal, also by older agents. Commands never change their names, so they can be looked up.
+ * Hints are written for a terminal, so the commands in them are looked up here.
  * A command stays if the dashboard cannot do the same.
  */
 import type { Remedy } from '../../src/monitoring/problems/remedy.ts';
@@ -53,7 +53,7 @@ const BUTTONS: Readonly<Record<Remedy['type'], string | null>> = {
   set_safeguard: 'cluster:set',
   start_process: 'ps:scale',
   stop_dyno: 'ps:stop',
-  tell_url: 'catalogue:update',
+  tell_url: 'catalogue:(set|update)',
   test_channel: 'notify:test',
   unpin: 'ps:unpin',
   unpublish_port: 'ports:unpublish',

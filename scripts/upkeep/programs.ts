@@ -66,7 +66,7 @@ async function mustStart(
     (ask) => `--set=${ask.name}=${ask.kind === 'folder' && ask.default === null ? folder : exampleFor(ask)}`,
   );
   const from = mirror === null ? [] : ['--mirror', mirror];
-  const install = ['services:install', name, '--allow', 'all', ...from, ...answers];
+  const install = ['catalogue:install', name, '--allow', 'all', ...from, ...answers];
   try {
     must(await kith(agent.dir, install, { withinMs: INSTALL_MS }));
     // The router's own redirect would pass for the program's answer.

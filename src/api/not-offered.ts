@@ -42,7 +42,7 @@ const NOT_OFFERED: readonly { readonly path: RegExp; readonly what: string; read
   {
     path: /\/sms-number|\/two-factor|\/recovery-codes|\/password-resets|\/signup|\/user-preferences/,
     what: 'accounts with passwords',
-    instead: 'Users authenticate with tokens: `authorizations:create`',
+    instead: 'Users authenticate with tokens: `kith tokens:create --mine`',
   },
 ];
 

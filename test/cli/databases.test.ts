@@ -271,7 +271,7 @@ test('providers:set reads its value from stdin and rejects it as an argument', a
   const ran = await runKith(['providers:set', 'kith-redis', 'server'], { env, stdin: 'redis://:pw@x\n' });
   expect(ran.status).toBe(0);
   expect(api.requests.at(-1)?.body).toEqual({ settings: { server: 'redis://:pw@x' } });
-  const unset = await runKith(['providers:set', 'kith-redis', 'server', '--unset'], { env });
+  const unset = await runKith(['providers:unset', 'kith-redis', 'server'], { env });
   expect(unset.status).toBe(0);
   expect(api.requests.at(-1)?.body).toEqual({ settings: { server: null } });
   expect((await runKith(['providers:set', 'kith-redis', 'server'], { env, stdin: '' })).status).not.toBe(0);

@@ -157,7 +157,6 @@ test.each([
   ['config:set A=1 -ashop --app=chat', '--app takes one value'],
   ['peers --host a --host b', '--host takes one value'],
   ['run ls -a shop -a chat', '--app takes one value'],
-  ['peers:replace pi --with a --peer b', '--peer takes one value'],
   ['apps:destroy shop -a chat', 'NAME and --app have different values'],
   ['export shop -a chat', 'APP and --app have different values'],
 ])('rejects `%s`, which would drop a value', async (line, message) => {

@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { GROUPS, HIDDEN } from '../../cli/command-groups.ts';
-import { ALIASES, namesInHelp, findCommand } from '../../cli/commands.ts';
+import { ALIASES, EARLIER_NAMES, namesInHelp, findCommand } from '../../cli/commands.ts';
 import type { Command } from '../../cli/lib/line/command.ts';
 import { confirm } from '../../cli/lib/line/confirm.ts';
 import { parseArgs } from '../../cli/lib/line/parse-args.ts';
@@ -65,7 +65,6 @@ test('help fits one screen, and a topic lists its commands', async () => {
   expect((await runKith(['help', 'pg'])).stdout).toContain('  pg:psql ');
   expect((await runKith(['help', 'certs'])).stdout).toContain('  certs:issuer:set ');
   expect((await runKith(['commands'])).stdout).toContain('  ps:scale ');
-  expect((await runKith(['help', 'peers:replace'])).stdout).not.toContain('--with');
 });
 
 test('both helps have the seven groups, and a group lists its commands in short sections', async () => {
@@ -97,7 +96,7 @@ test('the help of cluster:set leads to a page that explains every safeguard', as
 });
 
 test('every alias leads to a command that takes its flags', async () => {
-  for (const alias of Object.keys(ALIASES)) {
+  for (const alias of Object.keys({ ...ALIASES, ...EARLIER_NAMES })) {
     expect(namesInHelp()).not.toContain(alias);
     parseArgs(alias, await load(alias), [...(findCommand(alias)?.implied ?? []), '--help']);
   }
@@ -110,8 +109,12 @@ test('knows the names that older instructions for Heroku use', () => {
 
 test('help, hints and the manual use no earlier name', () => {
   const cwd = resolve(import.meta.dirname, '..', '..');
-  const earlier =
-    /\bkith (?:acme|authorizations|backup|checks:off|containers|https|restore(?! \$\{random)|services)\b/;
+  const names = Object.keys(EARLIER_NAMES);
+  const compound = names.filter((name) => name.includes(':'));
+  // "kith restore" also names a database connection.
+  const earlier = new RegExp(
+    `\\bkith (?:${names.join('|')})\\b(?! \\$\\{random)|\`(?:${compound.join('|')})\\b`,
+  );
   const files = globSync(['{agent,cli,dashboard,src}/**/*.{ts,tsx}', 'docs/**/*.md', '*.md'], { cwd });
   expect(files.filter((file) => earlier.test(readFileSync(join(cwd, file), 'utf8')))).toEqual([]);
 });

@@ -142,7 +142,7 @@ test('a service that gains an HTTP port keeps its data, and leaves no settings b
   await answers(ash, 'shop-db', /^rows$/);
   expect(await ash.call('/kith/apps/shop-db/health-checks')).toMatchObject([{ type: 'web' }]);
   expect(
-    (await ash.tryKith(['services:install', 'memos', '--name', 'shop', '--mirror', registry.host])).stderr,
+    (await ash.tryKith(['catalogue:install', 'memos', '--name', 'shop', '--mirror', registry.host])).stderr,
   ).toContain('already called');
 });
 
@@ -232,7 +232,7 @@ const settled = async (path: string, body: object): Promise<InstallResource> => 
 
 test('installs a catalogue entry with backups, and keeps its secrets and edits in an update', async () => {
   await pushStandIns(registry, 'miniflux', 'one');
-  await ash.json(['services:install', 'miniflux', '--name', 'feeds', '--mirror', registry.host]);
+  await ash.json(['catalogue:install', 'miniflux', '--name', 'feeds', '--mirror', registry.host]);
   await answers(ash, 'feeds', /one/);
   expect(await ash.call('/apps/feeds/config-vars')).toMatchObject({
     BASE_URL: `http://feeds.local:${new URL(ash.agent.ready.http).port}`,
@@ -243,10 +243,10 @@ test('installs a catalogue entry with backups, and keeps its secrets and edits i
   expect(await ash.call('/kith/apps/feeds/routing')).toMatchObject({ rules: { allow: 'home,dynos' } });
   await ash.kith(['routing:unset', 'allow', '-a', 'feeds']);
   await ash.kith(['config:set', 'CREATE_ADMIN=0', '-a', 'feeds']);
-  expect(await changesOf('services:update', 'feeds')).toEqual([]);
+  expect(await changesOf('catalogue:set', 'feeds')).toEqual([]);
 
   await pushStandIns(registry, 'miniflux', 'two');
-  expect(await changesOf('services:update', 'feeds', '--url', 'https://feeds.example.com')).toEqual([
+  expect(await changesOf('catalogue:set', 'feeds', '--url', 'https://feeds.example.com')).toEqual([
     'db: config: set KITH_COMPOSE',
     'app: add the domain feeds.example.com',
     'app: config: set BASE_URL',

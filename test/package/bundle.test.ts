@@ -117,10 +117,6 @@ test.each([
   ['wildcard certificate', 'docs/network/https.md#wildcards'],
   ['docs/grafana.json', '"uid": "kith"'],
   ['docs/trouble/', 'no page "docs/trouble/"'],
-  ['docs/caches.md', '# The store and the keys'],
-  ['docs/live-copies.md', '# Automatic failover'],
-  ['docs/storage.md', '# Server versions'],
-  ['docs/verification.md', '# Damage that remains'],
 ])('`kith help %s` prints %s', async (name, text) => {
   const { stdout, stderr } = await run(join(dist, 'cli', 'kith'), ['help', name], { cwd: '/' });
   expect(stdout + stderr).toContain(text);

@@ -7,7 +7,6 @@ import type { Context } from '../line/context.ts';
 import type { UpdateProgress } from '../print/screen.ts';
 import { COPY_MS, volumesPath } from './volumes.ts';
 import { unchecked } from '../api/unchecked.ts';
-import { isOlderPreparation } from '../../../src/lib/reports/older-texts.ts';
 import type { Consent } from '../../../src/api/hosts/evidence.ts';
 
 type Wish = Consent & {
@@ -56,8 +55,7 @@ export function awaitLiveCopy(
     const fault = copy.state === 'unreachable' ? `"${copy.peer?.name}" is not reachable` : copy.problem;
     if (fault === null) healthyAt = now;
     if (now - healthyAt > FAULT_MS_MAX) throw new CliError(`Cannot copy "${name}" now: ${fault}`, { hint });
-    const isPreparing = copy.prepares_failover ?? isOlderPreparation(copy.why_no_failover);
-    const progress = isPreparing ? 'preparing its failover' : describeLiveCopy(copy);
+    const progress = copy.prepares_failover ? 'preparing its failover' : describeLiveCopy(copy);
     update(fault ?? progress, { isLogged: true });
     const isPlaced = peer === undefined || peer === copy.peer?.id || peer === volume.peer.id;
     const isOlder = now - (copy.age_seconds ?? 0) * 1_000 - REPORT_MS < since;

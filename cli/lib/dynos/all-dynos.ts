@@ -4,7 +4,6 @@ import type { Paint } from '../print/paint.ts';
 import { formatMoment } from '../print/time.ts';
 import { serversOf } from '../data/databases/followers/read-status.ts';
 import { warnOfOutages } from '../data/databases/followers/show-status.ts';
-import { isOlderNormalWait } from '../../../src/lib/reports/older-texts.ts';
 
 /** Dynos that could not be placed on any peer, with the reason. */
 export type Unplaced = readonly { readonly dyno: string; readonly reason: string }[];
@@ -15,8 +14,8 @@ export function isWaiting({ name, state }: DynoResource, unplaced: Unplaced): bo
 }
 
 /** Whether the dyno's wait may not end without help. */
-export function isStuck({ starts_soon, reason }: UnplacedResource): boolean {
-  return !(starts_soon ?? isOlderNormalWait(reason));
+export function isStuck({ starts_soon }: UnplacedResource): boolean {
+  return starts_soon !== true;
 }
 
 export function unplacedState(entry: Unplaced[number], dynos: readonly DynoResource[], paint: Paint): string {

@@ -5,13 +5,6 @@ import { excerptAt } from '../../../src/lib/manual/sections.ts';
 import { CONTENTS_PAGE, replaceLinks } from '../../../src/lib/text/manual-links.ts';
 import { CliError, UsageError } from './cli-error.ts';
 
-/** The hints of agents up to 0.10.0 name these pages. */
-const FORMER_PAGES: ReadonlyMap<string, string> = new Map([
-  ['docs/caches.md', 'docs/trouble/bad-disk.md'],
-  ['docs/live-copies.md', 'docs/data/live-copies.md'],
-  ['docs/storage.md', 'docs/data/addons.md'],
-  ['docs/verification.md', 'docs/trouble/bad-disk.md'],
-]);
 const REINSTALL_HINT = "Check the permissions of Kith's files, or install Kith again";
 
 export function isPageName(name: string): boolean {
@@ -23,9 +16,7 @@ function pathOf(name: string): string {
   const bare = name.replaceAll(/^\.\/|\/$|#.*/g, '');
   if (bare === 'docs') return CONTENTS_PAGE;
   const path = /\.(?:md|json)$/.test(bare) ? bare : `${bare}.md`;
-  return (
-    FORMER_PAGES.get(path) ?? (manualFile(path) === null && !path.startsWith('docs/') ? `docs/${path}` : path)
-  );
+  return manualFile(path) === null && !path.startsWith('docs/') ? `docs/${path}` : path;
 }
 
 function read(file: string): string {

@@ -73,10 +73,9 @@ export function lookAtSteadiness(watch: SteadyWatch, sight: SteadySight, now: nu
   };
 }
 
-/** Whether a dyno that is not `web` last ended with status 0. Older agents say so only in words. */
-export function hasEnded({ type, ended, last_end: end, state, outdated }: DynoResource): boolean {
-  const isEnd = ended ?? (type !== 'web' && end === 'exited with status 0');
-  return isEnd && state !== 'stopping' && outdated !== true;
+/** Whether a dyno that is not `web` last ended with status 0. */
+export function hasEnded({ ended, state, outdated }: DynoResource): boolean {
+  return ended === true && state !== 'stopping' && outdated !== true;
 }
 
 /** The goal of the ordinary dynos, followed by that of a canary. */

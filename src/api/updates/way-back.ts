@@ -30,8 +30,7 @@ export function defaultTarget(newestFirst: readonly ReleaseResource[]): {
     return { target: newestFirst.find((each) => each.current), skipped: [] };
   const state = current?.outcome?.state;
   // A person sees a crash before its verdict is recorded.
-  const skips =
-    state === 'failed' || (state === 'pending' && current?.description.startsWith('Rollback') === false);
+  const skips = state === 'failed' || (state === 'pending' && current?.rollback !== true);
   // A release that was replaced before its verdict is judged by a later one with its code.
   const isBad = (each: ReleaseResource): boolean =>
     each.never_served === true ||

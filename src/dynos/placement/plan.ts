@@ -32,7 +32,6 @@ import { nextBrake, type Brake } from './takeover.ts';
 import type { PlacementAction, PlacementInput, Unplaced } from './types.ts';
 import { compareSlots, compareText } from './wanted.ts';
 import { needsLease } from '../../lib/limits/needs-lease.ts';
-import { isOlderNormalWait } from '../../lib/reports/older-texts.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
 
 /** What this peer remembers between plans. Times are mono ms. */
@@ -116,7 +115,7 @@ function waitingForLeases({ snapshot, wanted }: Context, known: readonly Unplace
     )?.facts;
     const reason = facts?.waits?.[slot];
     if (reason === undefined) return [];
-    const isNormal = facts?.normalWaits?.includes(slot) ?? isOlderNormalWait(reason);
+    const isNormal = facts?.normalWaits?.includes(slot) === true;
     const peers = snapshot.peers.flatMap((each) => (each.verdict === 'alive' ? [] : each.facts.peer));
     return [{ slot, tag: isNormal ? 'normal-wait' : 'lease', reason, peers }];
   });

@@ -4,7 +4,6 @@ import { FORMAT_WITH_VERIFIED_COPIES } from '../../ledger/format.ts';
 import { mirrorOf, seedOf, writerOf } from '../../ledger/volumes/holders.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import type { MirrorFact, VerificationFact } from '../reports/mirror.ts';
-import { isOlderCopyAhead } from '../reports/older-texts.ts';
 
 /** An older mirror takes over only by command. */
 export const CURRENT_MS = 60_000;
@@ -74,7 +73,7 @@ export function mirrorStatus(peers: readonly PeerStatus[], volume: Volume): Mirr
     copiedBytes,
     secondsLeft,
     problem,
-    isAhead: factAt(writerOf(volume))?.isAhead ?? isOlderCopyAhead(problem),
+    isAhead: factAt(writerOf(volume))?.isAhead === true,
   };
 }
 

@@ -17,7 +17,6 @@ import type { Problem } from './problem-types.ts';
 import { KINDS } from './problem.ts';
 import type { OwnSight } from './sight.ts';
 import { watchedSubjects, type WatchedSubject } from './watched-subjects.ts';
-import { olderProblem, olderToldRelease } from '../../lib/reports/older-texts.ts';
 
 export type Diagnosis = {
   readonly problems: readonly Problem[];
@@ -119,10 +118,9 @@ export function withHint(cause: string, hint: string, charsMax: number = TOLD_CH
 /** The first problem for each subject of an alarm. */
 function raise(problems: readonly Problem[]): readonly Raised[] {
   const raised = new Map<string, Raised>();
-  for (const each of problems) {
-    const rule = KINDS.get(each.id)?.alarm;
-    if (rule === undefined || (each.severity === 'info' && rule.topic === undefined)) continue;
-    const found = each.what === undefined ? { ...olderProblem(each.id, each.message), ...each } : each;
+  for (const found of problems) {
+    const rule = KINDS.get(found.id)?.alarm;
+    if (rule === undefined || (found.severity === 'info' && rule.topic === undefined)) continue;
     const { about = '', host = '' } = found;
     const subject =
       rule.topic === undefined
@@ -199,6 +197,11 @@ function furtherOccasion({ subject, rule, found }: Raised, channels: View['chann
       (told) => told?.isOpen === true && (told.occasion ?? olderToldRelease(told.title) ?? name) !== name,
     );
   return isFurther ? [{ subject: `${rule.topic}/${id}`, state: 'once', notice: noticeOf(rule, found) }] : [];
+}
+
+/** A stored record of an alarm may name its release only in its title. */
+function olderToldRelease(title: string | null): string | undefined {
+  return /^Release (\S+) of /.exec(title ?? '')?.[1];
 }
 
 function noticeOf({ event }: AlarmRule, found: Problem): Notice {

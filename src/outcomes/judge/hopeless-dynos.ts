@@ -1,5 +1,4 @@
 import type { DynoResource } from '../../api/dynos/dyno.ts';
-import { isOlderOverdue } from '../../lib/reports/older-texts.ts';
 import type { Failure } from '../../ledger/outcomes/outcome-types.ts';
 import { CRASHES_FINAL } from '../limits.ts';
 
@@ -32,8 +31,8 @@ export function hopelessDynos<Dyno extends LaunchDyno>(
 
 /** The reason if the dyno did not pass its health check in time. It may still be running. */
 export function checkFailure(dyno: LaunchDyno): string | null {
-  if (isOverdue(dyno)) return dyno.check_problem ?? null;
-  return endedOverdue(dyno) ? (dyno.last_end ?? null) : null;
+  if (dyno.overdue) return dyno.check_problem ?? null;
+  return dyno.ended_overdue ? (dyno.last_end ?? null) : null;
 }
 
 /** `web.1 keeps crashing: it exited with status 1` */
@@ -67,14 +66,6 @@ export function isReplaced(old: LaunchDyno, dynos: readonly LaunchDyno[]): boole
 function isHopeless(dyno: LaunchDyno): boolean {
   const { state, crashes = 0 } = dyno;
   // A health check has its own retries.
-  if (state === 'starting' && isOverdue(dyno)) return true;
-  return state !== 'up' && crashes >= (endedOverdue(dyno) ? 1 : CRASHES_FINAL.release);
-}
-
-function isOverdue({ overdue, check_problem: problem }: LaunchDyno): boolean {
-  return overdue ?? isOlderOverdue(problem);
-}
-
-function endedOverdue({ ended_overdue: overdue, last_end: end }: LaunchDyno): boolean {
-  return overdue ?? isOlderOverdue(end);
+  if (state === 'starting' && dyno.overdue) return true;
+  return state !== 'up' && crashes >= (dyno.ended_overdue ? 1 : CRASHES_FINAL.release);
 }

@@ -81,7 +81,6 @@ test('keeps waiting for a dyno that has crashed only a few times or is starting 
 test.for([
   ['a tag on a running dyno', { overdue: true, check_problem: 'is still sick' }, true],
   ['a tag on an ended dyno', { ended_overdue: true, crashes: 1, last_end: 'was still sick' }, true],
-  ["an older agent's sentence", { check_problem: 'never passed its health check' }, true],
   ['a check that may still pass', { check_problem: 'is still sick' }, false],
 ] as const)('tells whether a health check has failed for good, given %s', ([, fields, hasFailed]) => {
   const sick = dyno({ state: 'starting', ...fields });

@@ -80,9 +80,9 @@ test.each([
 
 test("installs and updates no catalogue entry in a member's apps", async () => {
   await createApp('bob', 'shop', { service: 'app', catalogue: { entry: 'memos', url: null, mirror: null } });
-  expect(await kith('ann', 'services:install memos --name shop')).toMatchObject(BOBS);
-  expect(await kith('ann', 'services:update shop')).toMatchObject(BOBS);
-  expect(await kith('ann', 'services:update shop --dry-run --owner bob@example.com')).toMatchObject(ACCEPTED);
+  expect(await kith('ann', 'catalogue:install memos --name shop')).toMatchObject(BOBS);
+  expect(await kith('ann', 'catalogue:set shop')).toMatchObject(BOBS);
+  expect(await kith('ann', 'catalogue:set shop --dry-run --owner bob@example.com')).toMatchObject(ACCEPTED);
 });
 
 test("stops a member's project only if it is named", async () => {

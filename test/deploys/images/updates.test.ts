@@ -439,7 +439,7 @@ test('waits for a long start, and undoes the update if the start never ends', as
 test('keeps an update whose worker never passed its check, and reports the app as down', async () => {
   await failingUpdate();
   const unhealthy = (type: string): PeerStatus => {
-    const host = hostWith({ type, slot: 'slot', crashes: 1 });
+    const host = hostWith({ type, slot: 'slot', crashes: 1, wasOverdue: true });
     return {
       ...host,
       facts: { ...host.facts, ends: { slot: 'never passed its health check' } },

@@ -5,7 +5,6 @@ import { RECOVERIES } from '../../../src/monitoring/problems/alarm-rules.ts';
 import { alarmsOf } from '../../../src/monitoring/problems/alarms.ts';
 import type { Problem } from '../../../src/monitoring/problems/problem-types.ts';
 import { KINDS, problem, type ProblemId } from '../../../src/monitoring/problems/problem.ts';
-import { isOlderNormalWait } from '../../../src/lib/reports/older-texts.ts';
 import { EXAMPLES } from './examples.ts';
 
 const ROOT = `${import.meta.dirname}/../../..`;
@@ -76,14 +75,6 @@ test('the manual names every event', () => {
   const manual = read('docs/reference/problems.md');
   const events = Object.entries(RECOVERIES).flat();
   expect(events.filter((event) => event !== null && !manual.includes(`\`${event}\``))).toEqual([]);
-});
-
-test.each([
-  ["The singleton's previous dyno has not stopped yet", true],
-  ['A volume with automatic failover waits 30 s after agents start or hosts join or leave', true],
-  ['A singleton needs 2 of the 3 peers, but "ash" reaches only 1', false],
-])('knows whether an older agent\'s wait "%s" is normal', (reason, isNormal) => {
-  expect(isOlderNormalWait(reason)).toBe(isNormal);
 });
 
 test.each([

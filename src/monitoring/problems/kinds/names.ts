@@ -193,7 +193,7 @@ function toldUrlText({ app, project, entry, told, best, reach }: ToldUrl): Descr
     };
   return {
     ...said,
-    hint: `Run \`kith catalogue:update ${project} --url ''\`. To keep the old address instead, give it to catalogue:update as --url, which also adds it as a domain`,
+    hint: `Run \`kith catalogue:set ${project} --url ''\`. To keep the old address instead, give it to catalogue:set as --url, which also adds it as a domain`,
     remedy: { type: 'tell_url', app, project, entry, url: best },
   };
 }
