@@ -140,11 +140,8 @@ export type PeerFacts = {
   /** Persisted, and incremented each time the agent starts. */
   readonly incarnation: number;
   readonly counter: number;
-  /**
-   * New at each start. Within a series, the counter identifies the contents, so deltas can build on them. Absent in
-   * records from or for older agents, which may be incomplete.
-   */
-  readonly series?: string;
+  /** New at each start. Within a series, the counter identifies the contents, so deltas can build on them. */
+  readonly series: string;
   readonly name: string;
   readonly version: string;
   /** Data format version, which determines the op kinds that the peer knows (see `docs/internals/formats.md`). */
@@ -204,7 +201,7 @@ export type PeerFacts = {
   readonly slugWaits?: Readonly<Record<DynoId, string>>;
   /** Why a health check of a running dyno does not pass, by dyno. */
   readonly checkProblems?: Readonly<Record<DynoId, string>>;
-  /** The apps that may sleep, by id. Absent if this peer's agent or router is too old to wake them. */
+  /** The apps that may sleep, by id. 0.24.0 omits this beside a router of another version. */
   readonly sleep?: Readonly<Record<string, NapFact>>;
   /** By floating address. An address is missing until the peer has looked at its network. */
   readonly floating?: Readonly<Record<string, FloatingFact>>;

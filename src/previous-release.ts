@@ -9,6 +9,18 @@
 
 // Messages and facts
 
+/** In the message `vector`. Without it, 0.24.0 answers with whole records of facts, which this version does not read. */
+export const VECTOR_FIELDS = { asksFacts: true } as const;
+
+/** In the message `command`. 0.24.0 refuses a request for a turn without them, although it uses only the key. */
+export const TURN_REQUEST_FIELDS = { command: { type: '' }, context: { user: '', request: null } } as const;
+
+/** In the message `result`. 0.24.0 drops a refusal without it, and waits for the turn until its time is up. */
+export const TURN_REFUSAL_FIELDS = { vector: {} } as const;
+
+/** In an app's autosleep. Without it, `ps:autosleep` of 0.24.0 throws. */
+export const AUTOSLEEP_FIELDS: { readonly older_peers: readonly never[] } = { older_peers: [] };
+
 // Data
 
 // Builds
@@ -18,5 +30,3 @@
 // Routers and alarms
 
 // Fields of the API
-
-export {};

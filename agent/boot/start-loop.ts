@@ -49,7 +49,6 @@ export async function startLoop(parts: AsyncDisposableStack, agent: AllServices)
     ...own.reach(ports),
     webPorts: openWebPorts(agent.view(), router),
     takesDefaultStack: runtime.takesDefaultStack === true,
-    hasOldRouter: router.isOtherVersion,
   };
   parts.defer(() =>
     saveLeases(store, loop.state).catch((err: unknown) => log.warn({ err }, 'cannot save leases')),

@@ -77,9 +77,8 @@ function connectedTo(mesh: Mesh, peer: PeerId): PeerEvent {
 
 /** Sends the message to every connected peer, and also gossips it if any member is not connected. */
 function tellAll(loop: PeerLoop, mesh: Mesh, others: number, message: GossipMessage): void {
-  const direct: PeerMessage = message.t === 'facts' ? { t: 'facts', records: [message.record] } : message;
   const connected = mesh.connected();
-  sendMessage(loop, mesh, connected, direct);
+  sendMessage(loop, mesh, connected, message);
   if (connected.length >= others) return;
   const bytes = encodeMessage(message);
   if (bytes.length <= GOSSIP_BYTES_MAX) mesh.publish(GOSSIP_TOPIC, bytes);

@@ -244,6 +244,6 @@ export function needsNoDisk(effect: PeerEffect): boolean {
   if (effect.tag === 'dyno') return effect.effect.tag !== 'start';
   if (!('message' in effect)) return overtakes(effect.tag, effect);
   const { message } = effect;
-  if (message.t === 'result') return !message.result.ok;
+  if (message.t === 'result') return true;
   return message.t.startsWith('facts') || message.t === 'swim' || message.t === 'lease-release';
 }

@@ -20,8 +20,6 @@ export default defineCommand({
     screen.hint(`${screen.app(app)} ${describe(found)}`);
     if (found.idle_since !== null) screen.line(`Idle since ${formatMoment(found.idle_since, world.now())}`);
     if (found.minutes === null) return;
-    for (const { name } of found.older_peers)
-      screen.warn(`No app sleeps while "${name}" runs an older agent or router. Upgrade Kith on that host`);
   },
 });
 

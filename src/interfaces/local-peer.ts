@@ -1,6 +1,6 @@
 import type { Duplex, Readable } from 'node:stream';
 import type { AddonId, AppId, DynoId, OpId, PeerId, PipelineId, ReleaseId } from '../ids.ts';
-import type { FactsVersion } from '../hosts/deltas/delta.ts';
+import type { FactsRank } from '../hosts/deltas/delta.ts';
 import type { DynoUsage } from '../lib/reports/dyno-usage.ts';
 import type { PeerFacts, Verdict } from '../facts.ts';
 import type { AddressCheck } from '../network/floating/must-be-free.ts';
@@ -89,8 +89,8 @@ export type OneOff = {
   readonly release: ReleaseId;
   /** Null unless the request asked to attach. See `src/api/dynos/attach-frames.ts` for the protocol. */
   readonly attach: Duplex | null;
-  /** The version of its peer's facts when the dyno had started. Absent from older peers. */
-  readonly factsVersion?: FactsVersion;
+  /** The version of its peer's facts when the dyno had started. */
+  readonly factsVersion?: FactsRank;
 };
 
 /**

@@ -39,7 +39,7 @@ function latestFirst(addresses: readonly KnownAddress[]): readonly KnownAddress[
   return addresses.toSorted((a, b) => b.workedAt - a.workedAt);
 }
 
-/** The stored form of the address book. Dates are a separate record, so that older agents can still read the lists. */
+/** The stored form of the address book. Dates are a separate record. */
 export function addressRecords(book: AddressBook): Readonly<Record<'addresses' | 'addressDates', unknown>> {
   const entries = [...book];
   return {

@@ -4,7 +4,7 @@
  * 1. `agent/boot/network/own-addresses.ts` notices. It checks the interfaces every second and whenever a link comes up.
  *    `agent/boot/config/addresses.ts` selects the addresses to announce, unless settings override them
  *    (`agent/boot/config/advertise.ts`).
- * 2. The state machine gets an `addresses` event and publishes them in its facts, as `hosts` and (for older agents)
+ * 2. The state machine gets an `addresses` event and publishes them in its facts, as `hosts` and
  *    `addrs`. `agent/boot/network/tls.ts` issues a new certificate for the API.
  * 3. The mesh drops links from the old address (`agent/hosts/mesh/local-address.ts`), repeats its multicast DNS query
  *    (`agent/hosts/mesh/discovery.ts`) and dials all disconnected members, trying their addresses in parallel
@@ -29,7 +29,7 @@ const DATE_EVERY_MS = 3_600_000;
 const DATES_WAIT_MS = 2_000;
 
 /** Saves a peer's announced addresses and format, so that we still know them after a restart. */
-export function noteAnnounced(work: Work, { peer, addrs, format = 1 }: PeerFacts): void {
+export function noteAnnounced(work: Work, { peer, addrs, format }: PeerFacts): void {
   const port = parsePlace(addrs.proxy)?.port ?? 0;
   if (port !== routerPortOf(work.state, peer)) {
     work.state.routerPorts = { ...work.state.routerPorts, [peer]: port };

@@ -6,18 +6,15 @@
  * 2. This peer asks the home for the turn (`turns-part.ts`), applies the home's ops, writes, and ends the turn.
  * 3. The home is not an authority. If it becomes unreachable or grants no turn in time, this peer works out the home
  *    again and retries. After two attempts, it writes without a turn.
- *
- * A home with an older agent makes the write itself and answers with the result. Both copies carry the same request id,
- * so the home recognises ours, and two releases with the same parents are one (`src/ledger/releases/fold-release.ts`).
  */
 
 import { messageOf, PlatformError, type ErrorRecord } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
-import { vectorOf, type Vector } from '../ledger/author-logs.ts';
+import { vectorOf } from '../ledger/author-logs.ts';
 import { digest } from '../ledger/codec.ts';
 import type { Command, CommandContext, CommandResult } from '../ledger/command.ts';
 import { decide } from '../ledger/decide.ts';
-import { FORMAT, FORMAT_WITH_LAST_WORD, FORMAT_WITH_NEARNESS } from '../ledger/format.ts';
+import { FORMAT_WITH_LAST_WORD } from '../ledger/format.ts';
 import { haveUpgraded } from '../upgraded.ts';
 import { peerStatusesIn } from './peer-statuses.ts';
 import { homeKey } from '../ledger/home.ts';
@@ -27,7 +24,6 @@ import { homeOf, isReachable } from './homes.ts';
 import { appendOwn, askForMissing, lacks } from './ledger-part.ts';
 import { isRemoved } from './membership-part.ts';
 import type { PeerMessage } from './messages.ts';
-import { isOlderThan, singletonRefusal } from './older-agents.ts';
 import { isOutdatedError, whyOutdated } from './dynos/outdated-part.ts';
 import type { PendingCommand, Write } from './state.ts';
 import { EXTRA_MS_MAX, TURN_MS } from './turns-part.ts';
@@ -36,9 +32,8 @@ import { distanceMs } from '../hosts/membership/round-trips.ts';
 import { travelMs } from '../hosts/membership/timing.ts';
 import { takeoverRefusal } from './leases/pledges-part.ts';
 import { freesRoom } from '../ledger/frees-room.ts';
+import { TURN_REQUEST_FIELDS } from '../previous-release.ts';
 
-/** How long to wait for the ops of a write that an older home peer has made. */
-const CATCH_UP_MS = 5_000;
 const ATTEMPTS_MAX = 2;
 
 type Pending<Tag> = Extract<PendingCommand, { tag: Tag }>;
@@ -46,7 +41,7 @@ type Pending<Tag> = Extract<PendingCommand, { tag: Tag }>;
 /** Handles a write request from this peer's API or workers. */
 export function onCommand(work: Work, id: string, command: Command, context: CommandContext): void {
   const { state } = work;
-  const error = refusal(work, command) ?? singletonRefusal(state, command, context);
+  const error = refusal(work, command);
   if (error !== null) return answer(work, id, { ok: false, error });
   if (!mayBelong(work)) {
     const deadline = state.bootedAt + STANDING_WAIT_MS;
@@ -68,34 +63,18 @@ function refusal({ state }: Work, command: Command): ErrorRecord | null {
 
 function route(work: Work, asked: Write): void {
   const { state, now } = work;
-  const { id, command, context, key, attempt } = asked;
+  const { id, command, key, attempt } = asked;
   if (mustWait(work, key)) return setPending(work, { ...asked, tag: 'waiting', deadline: Infinity });
   const home = attempt >= ATTEMPTS_MAX ? state.self : homeOf(work, command);
   if (home === state.self) return commit(work, asked);
   const vector = vectorOf(state.logs);
-  const extraMs = extraTurnMs(work, home);
-  // A message cannot hold `undefined`.
-  const { act, ...by } = context;
+  const extraMs = Math.min(EXTRA_MS_MAX, travelMs(distanceMs(state.membership, home), 2));
   work.effects.push({
     tag: 'send',
     to: home,
-    message: {
-      t: 'command',
-      id,
-      command,
-      context: { ...by, ...(act !== undefined && { act }) },
-      vector,
-      key,
-      ...(extraMs > 0 && { extraMs }),
-    },
+    message: { t: 'command', id, vector, key, ...(extraMs > 0 && { extraMs }), ...TURN_REQUEST_FIELDS },
   });
   setPending(work, { ...asked, tag: 'sent', home, deadline: now.mono + TURN_MS + extraMs });
-}
-
-/** An older home would end the turn at the usual time, while this peer still counted on it. */
-function extraTurnMs({ state }: Work, home: PeerId): number {
-  if ((state.facts.get(home)?.format ?? 1) < FORMAT_WITH_NEARNESS) return 0;
-  return Math.min(EXTRA_MS_MAX, travelMs(distanceMs(state.membership, home), 2));
 }
 
 /** Whether ops for the key may be on their way here: after a stall, or while we have given another peer the turn. */
@@ -154,21 +133,14 @@ function endTurnIfUnused(work: Work, home: PeerId, key: string): void {
   work.effects.push({ tag: 'send', to: home, message: { t: 'turn-end', key, vector: vectorOf(logs) } });
 }
 
-/** Handles a home peer's refusal, or the result from an older one. */
-export function onResult(work: Work, from: PeerId, id: string, result: CommandResult, vector: Vector): void {
+/** Handles a home peer's refusal. If its disk is full or its view is outdated, this peer writes without a turn. */
+export function onResult(work: Work, from: PeerId, id: string, error: ErrorRecord): void {
   const pending = work.state.pending.get(id);
   if (pending?.tag !== 'sent' || pending.home !== from) return;
-  if (result.ok) {
-    const deadline = work.now.mono + CATCH_UP_MS;
-    return setPending(work, { ...pending, tag: 'catching-up', deadline, until: vector, ops: result.ops });
-  }
   forget(work, pending);
-  // Write locally if the home peer's disk is full, its view is outdated, or its agent may be too old to know the command.
-  const { code } = result.error;
-  const isUnable = code === 'disk_full' || isOutdatedError(result.error);
-  if (isUnable || (code === 'invalid_params' && isOlderThan(work.state, from, FORMAT)))
+  if (error.code === 'disk_full' || isOutdatedError(error))
     route(work, { ...pending, attempt: ATTEMPTS_MAX });
-  else answer(work, id, result);
+  else answer(work, id, { ok: false, error });
 }
 
 /** Advances pending writes whose ops have arrived, whose home peer is unreachable, or whose deadline has passed. */
@@ -184,8 +156,7 @@ export function settlePending(work: Work): void {
       route(work, pending);
     } else if (pending.tag === 'sent') {
       if (isInVain(work, pending)) retry(work, pending);
-    } else if (pending.tag === 'granted') useTurn(work, pending);
-    else catchUp(work, pending);
+    } else useTurn(work, pending);
   }
 }
 
@@ -206,26 +177,6 @@ function useTurn(work: Work, pending: Pending<'granted'>): void {
 function retry(work: Work, pending: Pending<'sent' | 'granted'>): void {
   forget(work, pending);
   route(work, { ...pending, attempt: pending.attempt + 1 });
-}
-
-/**
- * Answers once we have all of the home peer's ops and the write itself. For a repeated request, the original op may
- * follow a gap in the home peer's store, in which case its vector does not cover that op.
- */
-function catchUp(work: Work, pending: Pending<'catching-up'>): void {
-  const { id, command, home, until, ops, deadline } = pending;
-  const isHere = !lacks(work, until) && ops.every((op) => work.state.fold.graph.known.has(op));
-  if (!isHere && work.now.mono < deadline) return askForMissing(work, home);
-  forget(work, pending);
-  answer(work, id, isHere ? { ok: true, ops } : lateResult(command));
-}
-
-function lateResult({ type }: Command): CommandResult {
-  const message = `The write "${type}" succeeded, but has not reached this host yet`;
-  return {
-    ok: false,
-    error: { code: 'timeout', message, hint: 'Check again in a moment, or retry the command' },
-  };
 }
 
 function answer(work: Work, id: string, result: CommandResult): void {

@@ -2,7 +2,7 @@ import { ChunkedMap } from '../lib/collections/chunked-map.ts';
 import { dutiesIn } from '../ledger/areas.ts';
 import { type Duty } from '../ledger/duty.ts';
 import type { PeerId } from '../ids.ts';
-import { FORMAT, FORMAT_WITH_OUTCOMES } from '../ledger/format.ts';
+import { FORMAT, OLDEST_FORMAT } from '../ledger/format.ts';
 import { isCramped } from '../lib/limits/disk-need.ts';
 import { homeOfKey } from './homes.ts';
 import { isReplaying } from './replay-part.ts';
@@ -66,7 +66,7 @@ function whatCounts(state: PeerState): DutiesFrom {
   const cramped = new Set([...facts.values()].filter(({ disk }) => isCramped(disk)).map(({ peer }) => peer));
   if (lacksRoom) cramped.add(self);
   const older = new Map(
-    [...facts.values()].flatMap(({ peer, format = 1 }) => (format < FORMAT ? [[peer, format] as const] : [])),
+    [...facts.values()].flatMap(({ peer, format }) => (format < FORMAT ? [[peer, format] as const] : [])),
   );
   const areAsOld =
     older.size === before.older.size &&
@@ -111,15 +111,13 @@ function homeOfDuty(work: Work, duty: Duty, from: DutiesFrom): PeerId {
   const home = homeOfKey(work, duty.key, unable);
   const unfit = duty.storesBlobs === true ? from.troubled.union(from.cramped) : from.troubled;
   if (duty.needsDisk !== true || !unfit.has(home)) return home;
-  // An older agent ignores disks, so it would not know that the duty has moved to it.
-  const unaware = passedOver({ ...duty, format: FORMAT_WITH_OUTCOMES }, from);
-  const without = new Set([...unable, ...unaware, ...unfit]);
+  const without = unable.union(unfit);
   const other = homeOfKey(work, duty.key, without);
-  return unaware.has(home) || without.has(other) ? home : other;
+  return without.has(other) ? home : other;
 }
 
 /** Peers to skip for a duty: those that are draining, and those whose agents are too old to know it. */
-function passedOver({ format = 1 }: Duty, { draining, older }: DutiesFrom): ReadonlySet<PeerId> {
+function passedOver({ format = OLDEST_FORMAT }: Duty, { draining, older }: DutiesFrom): ReadonlySet<PeerId> {
   const unable = [...older].filter(([, its]) => its < format).map(([peer]) => peer);
   return unable.length === 0 ? draining : new Set([...draining, ...unable]);
 }

@@ -1,6 +1,6 @@
 /*
  * The first exchange on a link. After a power cut every peer gets a link to every other, so its size must not depend on
- * the number of peers. An older agent ignores it and sends its vector.
+ * the number of peers.
  */
 
 import type { PeerId } from '../ids.ts';

@@ -1,32 +1,16 @@
 import type { AppId, PeerId } from '../ids.ts';
 import type { Command } from '../ledger/command.ts';
-import { FORMAT } from '../ledger/format.ts';
 import { homeKey, rendezvousOrder } from '../ledger/home.ts';
 import { verdictOf } from '../hosts/membership/membership.ts';
 import { ownFacts } from './facts/facts-part.ts';
-import { isOlderThan } from './older-agents.ts';
 import { memberIdsIn } from './peer-statuses.ts';
 import type { Work } from './work.ts';
-
-/** All versions must agree on the home of these commands, so that an invite or a name is taken once. */
-const CLAIMS: ReadonlySet<Command['type']> = new Set([
-  'member.admit',
-  'app.create',
-  'app.update',
-  'domain.add',
-]);
 
 /** The command's home peer, which serialises concurrent writes: the first live peer in rendezvous order. */
 export function homeOf(work: Work, command: Command): PeerId {
   const { state } = work;
   const key = homeKey(state.fold.view, command);
-  if (key === null) return state.self;
-  return homeOfKey(work, key, CLAIMS.has(command.type) ? new Set() : olderPeers(work));
-}
-
-/** An older agent rejects new commands, and drops new fields from what it copies, such as the slug of a rollback. */
-function olderPeers({ state }: Work): ReadonlySet<PeerId> {
-  return new Set(state.facts.keys().filter((peer) => isOlderThan(state, peer, FORMAT)));
+  return key === null ? state.self : homeOfKey(work, key);
 }
 
 /** Whether this peer writes the app's release attempts and merges. A home whose disk takes no data could store none. */

@@ -31,6 +31,7 @@ import { digestOf } from './sync-digest.ts';
 import { isMadeFrom, random, withEntry, type Work } from './work.ts';
 import { noteBacklog } from './dynos/outdated-part.ts';
 import { distanceMs } from '../hosts/membership/round-trips.ts';
+import { VECTOR_FIELDS } from '../previous-release.ts';
 
 /** The mean interval between anti-entropy rounds. A new connection syncs at once. */
 export const SYNC_EVERY_MS = 5_000;
@@ -151,7 +152,7 @@ export function sendVector(work: Work, to: PeerId, final: boolean): void {
     t: 'vector',
     vector: vectorOf(work.state.logs),
     facts: factVersions(work),
-    asksFacts: true,
+    ...VECTOR_FIELDS,
     final,
   } as const;
   work.effects.push({ tag: 'send', to, message });
@@ -178,7 +179,7 @@ export function answerVector(work: Work, from: PeerId, message: PeerMessage & { 
   noteBacklog(work, theirs);
   const ranges = rangesMissing(holdingsOf(state.logs), theirs);
   if (ranges.length > 0) work.effects.push({ tag: 'sendOps', to: from, ranges });
-  const factsDiffer = compareFacts(work, from, message);
+  const factsDiffer = compareFacts(work, from, message.facts);
   if (final) return;
   if (factsDiffer || rangesMissing(theirs, mine).length > 0) sendVector(work, from, true);
 }

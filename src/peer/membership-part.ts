@@ -1,5 +1,4 @@
 import type { PeerId } from '../ids.ts';
-import { FORMAT_WITH_QUIET_REST } from '../ledger/format.ts';
 import { shortened } from '../hosts/membership/gossip.ts';
 import { stepMembership } from '../hosts/membership/membership.ts';
 import { isRouterOn } from '../hosts/membership/router-watch.ts';
@@ -22,12 +21,13 @@ export function detect(work: Work, event: MembershipEvent): void {
   state.membership = next.state;
   for (const effect of next.effects) {
     switch (effect.tag) {
-      case 'send': {
-        const readsShort = (state.facts.get(effect.to)?.format ?? 1) >= FORMAT_WITH_QUIET_REST;
-        const message = readsShort ? shortened(effect.message) : effect.message;
-        work.effects.push({ tag: 'send', to: effect.to, message: { t: 'swim', message } });
+      case 'send':
+        work.effects.push({
+          tag: 'send',
+          to: effect.to,
+          message: { t: 'swim', message: shortened(effect.message) },
+        });
         break;
-      }
       case 'probePorts': {
         const target = portTarget(state, effect.peer);
         if (target !== null) work.effects.push({ tag: 'probePorts', target });

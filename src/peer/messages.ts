@@ -1,8 +1,7 @@
 import type { FactsMessage, FactsNews } from '../hosts/deltas/exchange.ts';
-import type { PeerFacts } from '../facts.ts';
 import type { AppId, OpId, PeerId, ReleaseId } from '../ids.ts';
 import type { Vector } from '../ledger/author-logs.ts';
-import type { Command, CommandContext, CommandResult } from '../ledger/command.ts';
+import type { CommandResult } from '../ledger/command.ts';
 import type { SwimMessage } from '../hosts/membership/types.ts';
 import type { Place } from '../place.ts';
 import type { LeaseMessage } from '../dynos/leases/lease.ts';
@@ -24,24 +23,15 @@ export type PeerMessage =
       readonly t: 'vector';
       readonly vector: Vector;
       readonly facts: FactVersions;
-      /** The sender asks for the facts that it lacks. Older agents expect them unasked. */
-      readonly asksFacts?: boolean;
       readonly final: boolean;
     }
   | { readonly t: 'ops'; readonly ops: readonly Uint8Array[] }
-  /** Whole records, from and for older agents. */
-  | { readonly t: 'facts'; readonly records: readonly PeerFacts[] }
-  /**
-   * Asks a write's home peer for the turn. `vector` lists the ops that the requester has. An older home makes the write
-   * instead, and an older requester sends no `key`.
-   */
+  /** Asks a write's home peer for the turn. `vector` lists the ops that the requester has. */
   | {
       readonly t: 'command';
       readonly id: string;
-      readonly command: Command;
-      readonly context: CommandContext;
       readonly vector: Vector;
-      readonly key?: string;
+      readonly key: string;
       /** A distant requester asks for a turn that is this much longer. */
       readonly extraMs?: number;
     }
@@ -49,8 +39,8 @@ export type PeerMessage =
   | { readonly t: 'turn'; readonly key: string; readonly ids: readonly string[]; readonly vector: Vector }
   /** The home may grant the next turn once it has all the ops in `vector`. */
   | { readonly t: 'turn-end'; readonly key: string; readonly vector: Vector }
-  /** A refusal, or an older home's result. The requester responds to its client once it has all the ops in `vector`. */
-  | { readonly t: 'result'; readonly id: string; readonly result: CommandResult; readonly vector: Vector }
+  /** The home grants no turn. */
+  | { readonly t: 'result'; readonly id: string; readonly result: CommandResult & { readonly ok: false } }
   /** Asks for consent to start a release command. `attempts` lists those that the sender knows. */
   | {
       readonly t: 'release-ask';
@@ -67,10 +57,7 @@ export type PeerMessage =
     };
 
 /** A message broadcast to all peers. Anti-entropy repairs any losses. */
-export type GossipMessage =
-  | FactsNews
-  | { readonly t: 'ops'; readonly ops: readonly Uint8Array[] }
-  | { readonly t: 'facts'; readonly record: PeerFacts };
+export type GossipMessage = FactsNews | { readonly t: 'ops'; readonly ops: readonly Uint8Array[] };
 
 /** A peer's agent and router ports. If both refuse connections, the peer is gone. */
 export type ProbeTarget = { readonly peer: PeerId; readonly agent: Place; readonly router: Place };

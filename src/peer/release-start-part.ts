@@ -9,14 +9,12 @@
 
 import type { OneOffFact } from '../facts.ts';
 import type { PeerId } from '../ids.ts';
-import { FORMAT_WITH_TURNS } from '../ledger/format.ts';
 import { RELEASE_TYPE } from '../ledger/releases/release-status.ts';
 import type { Release } from '../ledger/releases/release-types.ts';
 import { verdictAt, verdictOf } from '../hosts/membership/membership.ts';
 import { isReachable } from './homes.ts';
 import { askForMissing } from './ledger-part.ts';
 import type { PeerMessage } from './messages.ts';
-import { isOlderThan } from './older-agents.ts';
 import type { DueRelease, ReleaseRound } from './state.ts';
 import { random, withEntry, withoutEntry, type Work } from './work.ts';
 import { distanceMs } from '../hosts/membership/round-trips.ts';
@@ -81,10 +79,7 @@ function hasConsent(work: Work, due: DueRelease): boolean {
   const rivals = release.attempts
     .map(({ peer }) => peer)
     .filter((peer) => peer !== state.self && !isLost(work, peer) && round.count <= RIVAL_ROUNDS_MAX);
-  const holdsUp = (peer: PeerId): boolean =>
-    isOlderThan(state, peer, FORMAT_WITH_TURNS)
-      ? hasDyno(state.facts.get(peer)?.oneOffs ?? [], release)
-      : !round.consents.has(peer);
+  const holdsUp = (peer: PeerId): boolean => !round.consents.has(peer);
   const awaited = round.count > ROUNDS_MAX ? [] : round.asked.filter((peer) => isReachable(work, peer));
   return !round.isVoid && !rivals.some(holdsUp) && !awaited.some(holdsUp);
 }
@@ -106,8 +101,7 @@ function ask(work: Work, { app, release }: DueRelease, before: number): ReleaseR
     isVoid: false,
   };
   const message = { t: 'release-ask', app, release: release.id, attempts, n: round.n } as const;
-  for (const to of round.asked)
-    if (!isOlderThan(state, to, FORMAT_WITH_TURNS)) work.effects.push({ tag: 'send', to, message });
+  for (const to of round.asked) work.effects.push({ tag: 'send', to, message });
   state.releaseRounds = withEntry(state.releaseRounds, release.id, round);
   return round;
 }

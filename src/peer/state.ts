@@ -41,8 +41,6 @@ export type PeerIdentity = {
   readonly format?: number;
   /** A unique id for this run of the agent. */
   readonly run?: string;
-  /** A router of another version is still serving, and may not report activity. */
-  readonly hasOldRouter?: boolean;
   /** See `Runtime.takesDefaultStack`. */
   readonly takesDefaultStack?: boolean;
 } & Reach &
@@ -83,13 +81,6 @@ export type PendingCommand = { readonly deadline: number } & (
   | (Write & { readonly tag: 'sent'; readonly home: PeerId })
   /** This peer has the turn, and writes once it has the home's ops. */
   | (Write & { readonly tag: 'granted'; readonly home: PeerId; readonly until: Vector })
-  /** An older home has written; its ops are still on their way here. */
-  | (Write & {
-      readonly tag: 'catching-up';
-      readonly home: PeerId;
-      readonly until: Vector;
-      readonly ops: readonly OpId[];
-    })
 );
 
 /** Another peer's request for the turn to write. */
@@ -99,8 +90,6 @@ export type TurnAsk = {
   readonly key: string;
   readonly vector: Vector;
   readonly extraMs: number;
-  /** The agent does not know turns. */
-  readonly isOlder: boolean;
 };
 
 /** A turn that this peer has granted. */
@@ -110,8 +99,6 @@ export type Turn = {
   readonly until: number;
   /** The holder's ops, once it has ended the turn. */
   readonly wrote: Vector | null;
-  /** For an older agent, how many of its ops we had. Its next op ends the turn. */
-  readonly opsBefore: number | null;
 };
 
 /** One round of asking the other peers whether this one may start a release command. */

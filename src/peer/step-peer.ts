@@ -30,7 +30,6 @@ import type { PeerEvent } from './events.ts';
 import { onFactsMessage } from './facts/exchange-part.ts';
 import { publishIfDue } from './facts/facts-part.ts';
 import { onFloating, tendFloating } from './floating-part.ts';
-import { onFacts } from './facts/heard-facts.ts';
 import { onProbed, onStartDelayed, tendHealth } from './dynos/health-part.ts';
 import { expireUnsent, onUnsent } from './unsent-part.ts';
 import { answerVector, askForMissing, ingest, syncDigest, syncIfDue } from './ledger-part.ts';
@@ -215,7 +214,6 @@ function hear<Message>(
 
 function onGossip(work: Work, from: PeerId, message: GossipMessage): void {
   if (message.t === 'ops') ingest(work, from, message.ops);
-  else if (message.t === 'facts') onFacts(work, [message.record]);
   else onFactsMessage(work, from, message);
 }
 
@@ -250,9 +248,6 @@ function onMessage(work: Work, from: PeerId, message: PeerMessage): void {
     case 'facts-next':
       onFactsMessage(work, from, message);
       break;
-    case 'facts':
-      onFacts(work, message.records);
-      break;
     case 'command':
       onTurnAsked(work, from, message);
       break;
@@ -269,7 +264,7 @@ function onMessage(work: Work, from: PeerId, message: PeerMessage): void {
       onReleaseAnswer(work, from, message);
       break;
     case 'result':
-      onResult(work, from, message.id, message.result, message.vector);
+      onResult(work, from, message.id, message.result.error);
       break;
     default:
       assertNever(message);

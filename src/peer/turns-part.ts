@@ -6,20 +6,17 @@
 import type { ErrorRecord } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
 import { rangesMissing, vectorOf, type Vector } from '../ledger/author-logs.ts';
-import { COMMANDS } from '../ledger/areas.ts';
-import { homeKey } from '../ledger/home.ts';
 import { askForMissing, lacks } from './ledger-part.ts';
 import type { PeerMessage } from './messages.ts';
 import { whyOutdated } from './dynos/outdated-part.ts';
-import type { PeerState, Turn, TurnAsk } from './state.ts';
+import type { Turn, TurnAsk } from './state.ts';
 import { withEntry, withoutEntry, type Work } from './work.ts';
+import { TURN_REFUSAL_FIELDS } from '../previous-release.ts';
 
 /** The requester counts this from its request and the home from its grant, so the requester's turn ends first. */
 export const TURN_MS = 3_000;
 /** Two attempts must end before the API gives up on the write. */
 export const EXTRA_MS_MAX = 5_000;
-/** An older agent does not report the end of its turn, and a rejected write leaves no op to show it. */
-const OLDER_TURN_MS = 1_000;
 /** This peer rejects requests while this many wait for a turn. */
 const ASKS_MAX = 1_000;
 const TOO_MANY: ErrorRecord = {
@@ -27,29 +24,17 @@ const TOO_MANY: ErrorRecord = {
   message: 'Cannot write: this host has too many pending writes',
   hint: 'Try again in a moment',
 };
-/** Agents of every version make the write themselves when their home peer answers with this code. */
+/** A peer makes the write without a turn when its home peer answers with this code. */
 const WRITE_YOURSELF: ErrorRecord = { code: 'disk_full', message: 'The home host does not store this write' };
 
 export function onTurnAsked(work: Work, peer: PeerId, message: PeerMessage & { t: 'command' }): void {
   const { state } = work;
-  const { id, vector, extraMs = 0 } = message;
-  const key = message.key ?? keyOfOlder(work, message);
+  const { id, key, vector, extraMs = 0 } = message;
   const others = state.turnAsks.filter((ask) => ask.peer !== peer || ask.id !== id);
   const cannotPassOn = state.storage !== null || whyOutdated(state) !== null;
-  if (key === null || cannotPassOn) refuse(work, peer, id, WRITE_YOURSELF);
+  if (cannotPassOn) refuse(work, peer, id, WRITE_YOURSELF);
   else if (others.length >= ASKS_MAX) refuse(work, peer, id, TOO_MANY);
-  else state.turnAsks = [...others, { peer, id, key, vector, extraMs, isOlder: message.key === undefined }];
-}
-
-/** The command is unchecked input, so its key may be missing or of any type. */
-function keyOfOlder({ state }: Work, { command }: PeerMessage & { t: 'command' }): string | null {
-  if (!Object.hasOwn(COMMANDS, command.type)) return null;
-  try {
-    const key: unknown = homeKey(state.fold.view, command);
-    return typeof key === 'string' ? key : null;
-  } catch {
-    return null;
-  }
+  else state.turnAsks = [...others, { peer, id, key, vector, extraMs }];
 }
 
 export function onTurnEnded(work: Work, from: PeerId, key: string, vector: Vector): void {
@@ -66,10 +51,9 @@ export function endTurns(work: Work): void {
   }
 }
 
-function isOver(work: Work, { peer, until, wrote, opsBefore }: Turn): boolean {
+function isOver(work: Work, { peer, until, wrote }: Turn): boolean {
   const { state, now } = work;
   if (now.mono >= until || !state.connected.has(peer)) return true;
-  if (opsBefore !== null) return countOps(state, peer) > opsBefore;
   return wrote !== null && !lacks(work, wrote);
 }
 
@@ -89,29 +73,21 @@ function grant(work: Work, asks: readonly TurnAsk[]): void {
   const { state, now, effects } = work;
   const last = asks.at(-1);
   if (last === undefined) return;
-  const { peer, key, isOlder } = last;
+  const { peer, key } = last;
   const vector = vectorOf(state.logs);
   const ranges = rangesMissing(vector, last.vector);
   if (ranges.length > 0) effects.push({ tag: 'sendOps', to: peer, ranges });
   const ids = asks.map(({ id }) => id);
-  if (isOlder) for (const id of ids) refuse(work, peer, id, WRITE_YOURSELF);
-  else effects.push({ tag: 'send', to: peer, message: { t: 'turn', key, ids, vector } });
+  effects.push({ tag: 'send', to: peer, message: { t: 'turn', key, ids, vector } });
   const extraMs = Math.min(EXTRA_MS_MAX, Math.max(...asks.map((ask) => ask.extraMs)));
   state.turns = withEntry(state.turns, key, {
     peer,
-    until: now.mono + (isOlder ? OLDER_TURN_MS : TURN_MS + extraMs),
+    until: now.mono + TURN_MS + extraMs,
     wrote: null,
-    opsBefore: isOlder ? countOps(state, peer) : null,
   });
 }
 
 function refuse(work: Work, to: PeerId, id: string, error: ErrorRecord): void {
-  const vector = vectorOf(work.state.logs);
-  work.effects.push({ tag: 'send', to, message: { t: 'result', id, result: { ok: false, error }, vector } });
-}
-
-function countOps({ logs }: PeerState, author: PeerId): number {
-  return logs
-    .entries()
-    .reduce((sum, [name, log]) => sum + (name.startsWith(`${author}/`) ? log.height + 1 : 0), 0);
+  const message = { t: 'result', id, result: { ok: false, error }, ...TURN_REFUSAL_FIELDS } as const;
+  work.effects.push({ tag: 'send', to, message });
 }

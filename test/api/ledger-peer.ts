@@ -224,6 +224,7 @@ export class LedgerPeer implements LocalPeer {
     const facts: PeerFacts = {
       peer: this.self,
       incarnation: 1,
+      series: 'first',
       counter: 1,
       name: 'attic',
       version: '0.1.0',

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { PeerFacts } from '../../src/facts.ts';
 import { addressRecords, readAddressRecords } from '../../src/peer/address-book.ts';
 import { portTarget, routerPlaces } from '../../src/peer/routes/reach.ts';
-import { type Bench, benches, meet, only } from './builders.ts';
+import { type Bench, benches, meet, only, wholeFacts } from './builders.ts';
 
 /** The facts that `from` would publish if it listened on all interfaces and had these addresses. */
 function moved(from: Bench, counter: number, ...hosts: string[]): PeerFacts {
@@ -35,8 +35,7 @@ function pair(): [Bench, Bench] {
   return [a, b];
 }
 
-const hear = (at: Bench, from: Bench, record: PeerFacts): void =>
-  void at.hear(from, { t: 'facts', records: [record] });
+const hear = (at: Bench, from: Bench, record: PeerFacts): void => void at.hear(from, wholeFacts(record));
 const known = (at: Bench, of: Bench): string[] =>
   (at.state.addresses.get(of.id) ?? []).map(({ addr }) => addr.split('/')[2] ?? '');
 const places = (at: Bench, of: Bench): string[] => {

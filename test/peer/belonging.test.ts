@@ -6,7 +6,7 @@ import type { OpBody, StoredOp } from '../../src/ledger/op.ts';
 import { createSigner } from '../../src/ledger/signing.ts';
 import { isRemoved } from '../../src/peer/membership-part.ts';
 import { twinsOf } from '../../src/peer/twins-part.ts';
-import { Bench, benches, CLUSTER, foundingOps, only } from './builders.ts';
+import { Bench, benches, CLUSTER, foundingOps, only, wholeFacts } from './builders.ts';
 
 /** Creates an op signed with this key, as the first op of a new log. */
 function opBy(key: string, body: OpBody, cluster: ClusterId = CLUSTER): StoredOp {
@@ -60,15 +60,15 @@ test('if two agents run as one peer, the newer stops permanently and other peers
   const { api } = clone.state.own.addrs;
   const sayHere = (counter: number): void => {
     const record = { ...joined.state.own, counter, addrs: { ...joined.state.own.addrs, api } };
-    witness.hear(joined, { t: 'facts', records: [record] });
+    witness.hear(joined, wholeFacts(record));
   };
   sayHere(1);
   for (let turn = 0; turn < 12 && clone.state.copyOf === null; turn += 1) {
     for (const agent of [elder, clone]) {
       const known = witness.state.facts.get(agent.id);
-      if (known !== undefined) agent.hear(witness, { t: 'facts', records: [known] });
+      if (known !== undefined) agent.hear(witness, wholeFacts(known));
       agent.run(1_000);
-      witness.hear(agent, { t: 'facts', records: [agent.state.own] });
+      witness.hear(agent, wholeFacts(agent.state.own));
     }
   }
   expect(clone.state.copyOf).toMatchObject({ run: 'm' });
@@ -81,7 +81,7 @@ test('if two agents run as one peer, the newer stops permanently and other peers
   sayHere(2);
   expect(twinsOf(witness.state)).toEqual([]);
   const later = new Bench(1, { ops }, 100, 'n');
-  witness.hear(later, { t: 'facts', records: [later.state.own] });
+  witness.hear(later, wholeFacts(later.state.own));
   expect(twinsOf(witness.state)).toEqual([]);
 
   const answer = only(clone.command({ type: 'key.rotate', key: 'k2' }), 'answer')[0];
@@ -94,8 +94,8 @@ test('does not mistake a repeatedly restarting agent for twins', () => {
   for (let incarnation = 1; incarnation < 12; incarnation += 1) {
     const agent = new Bench(1, { ops }, incarnation, `run ${incarnation}`);
     const known = witness.state.facts.get(agent.id);
-    if (known !== undefined) agent.hear(witness, { t: 'facts', records: [known] });
-    witness.hear(agent, { t: 'facts', records: [agent.state.own] });
+    if (known !== undefined) agent.hear(witness, wholeFacts(known));
+    witness.hear(agent, wholeFacts(agent.state.own));
     expect(agent.state.copyOf).toBeNull();
   }
   expect(twinsOf(witness.state)).toEqual([]);

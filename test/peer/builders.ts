@@ -9,6 +9,8 @@ import type { PeerEvent } from '../../src/peer/events.ts';
 import { nextWake, stepPeer } from '../../src/peer/step-peer.ts';
 import type { PeerMessage } from '../../src/peer/messages.ts';
 import type { PeerState } from '../../src/peer/state.ts';
+import type { PeerFacts } from '../../src/facts.ts';
+import { deltaBetween } from '../../src/hosts/deltas/delta.ts';
 
 export const CLUSTER = 'c'.repeat(26) as ClusterId;
 const NOON = 1_700_000_000_000;
@@ -107,6 +109,11 @@ export function only<Tag extends PeerEffect['tag']>(
   tag: Tag,
 ): EffectOf<Tag>[] {
   return effects.filter((effect): effect is EffectOf<Tag> => effect.tag === tag);
+}
+
+/** A message that carries a peer's whole facts. */
+export function wholeFacts(facts: PeerFacts): PeerMessage & { t: 'facts-delta' } {
+  return { t: 'facts-delta', delta: deltaBetween(null, facts) };
 }
 
 /** Messages sent to one peer, excluding those of the failure detector. */

@@ -1,11 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { encodeMessage } from '../../agent/peer/wire.ts';
 import { deltaBetween } from '../../src/hosts/deltas/delta.ts';
-import { recordForOlder } from '../../src/peer/facts/older-facts.ts';
-import { dynoFact } from '../hosts/deltas/builders.ts';
 import { contentsOf } from '../sim/fact-copies.ts';
-import { Bench, foundingOps, only, sentTo } from './builders.ts';
+import { Bench, foundingOps, only } from './builders.ts';
 import { blobIds, Wires } from './wires.ts';
 
 const ops = foundingOps(3);
@@ -108,34 +105,4 @@ test('refuses a delta that would leave invalid facts', () => {
   for (const flaw of flaws)
     expect(only(b.hear(a, { t: 'facts-delta', delta: { ...sound, ...flaw } }), 'alarm')).toHaveLength(1);
   expect(b.state.facts.get(a.id)).toBe(held);
-});
-
-test("an older agent gets a third peer's facts in a form that fits, which cannot displace the original", () => {
-  const { a, b, c } = chain(20_000);
-  const answer = sentTo(b.hear(c, { t: 'vector', vector: {}, facts: {}, final: true }), c);
-  for (const message of answer) expect(encodeMessage(message).length).toBeLessThan(2 ** 20);
-  const copy = answer
-    .flatMap((message) => (message.t === 'facts' ? message.records : []))
-    .find(({ peer }) => peer === a.id)!;
-  expect(copy.blobs).toContain(a.state.blobs.at(-1));
-  b.hear(c, { t: 'facts', records: [{ ...copy, counter: 99 }] });
-  expect(b.state.facts.get(a.id)?.blobs).toHaveLength(20_000);
-});
-
-test('an older agent without a link gets whole records by gossip', () => {
-  const { a, b, c } = chain();
-  a.hear(b, { t: 'facts', records: [{ ...c.state.own, format: 4, counter: 99 }] });
-  a.step({ tag: 'draining', on: true });
-  expect(only(a.run(100), 'gossip').at(-1)?.message).toMatchObject({
-    t: 'facts',
-    record: { draining: true, blobs: [] },
-  });
-});
-
-test('a record for older agents shortens commands, and keeps every dyno', () => {
-  const { own, fold } = new Bench(1).state;
-  const dynos = Array.from({ length: 2_000 }, (_, n) => dynoFact(n, { command: 'x'.repeat(1_000) }));
-  const record = recordForOlder({ ...own, dynos }, fold.view);
-  expect(record.dynos).toHaveLength(2_000);
-  expect(encodeMessage({ t: 'facts', record }).length).toBeLessThan(2 ** 20);
 });

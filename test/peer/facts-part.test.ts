@@ -3,10 +3,11 @@ import { beginLife, stepDyno } from '../../src/dynos/life/life.ts';
 import type { AppId, BlobId, DynoId, ProcessType, ReleaseId } from '../../src/ids.ts';
 import { slotKey } from '../../src/ids.ts';
 import { ownFacts } from '../../src/peer/facts/facts-part.ts';
-import { parseFacts } from '../../src/peer/parsing/parse-facts.ts';
 import type { Work } from '../../src/peer/work.ts';
 import type { WantedSlot } from '../../src/dynos/placement/types.ts';
 import { Bench } from './builders.ts';
+import { deltaBetween } from '../../src/hosts/deltas/delta.ts';
+import { parsePeerMessage } from '../../src/peer/parsing/parse-message.ts';
 
 const app = 'app-1' as AppId;
 const type = 'web' as ProcessType;
@@ -41,5 +42,5 @@ test("a peer's facts stay valid however long a crash reason is", () => {
   const work = { state: { ...bench.state, dynos: new Map([[dyno, crashed]]) }, now: bench.now() };
   const facts = ownFacts(work as unknown as Work);
   expect(facts.ends?.[SLOT.slot]).toContain('could not start (tar: ./server.py');
-  expect(parseFacts(facts)).not.toBeNull();
+  expect(parsePeerMessage({ t: 'facts-delta', delta: deltaBetween(null, facts) }).tag).toBe('message');
 });

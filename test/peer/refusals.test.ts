@@ -6,7 +6,7 @@ import { routeTable } from '../../src/peer/routes/route-table.ts';
 import { stepPeer } from '../../src/peer/step-peer.ts';
 import { checkCopied } from '../../src/hosts/sync/check-copied.ts';
 import { CLUSTER, cluster, createApp, testSigner, type TestPeer } from '../ledger/builders.ts';
-import { type Bench, benches, only } from './builders.ts';
+import { type Bench, benches, only, wholeFacts } from './builders.ts';
 
 function afterRemoval() {
   const [self, member, removed] = benches(3) as [Bench, Bench, Bench];
@@ -16,11 +16,7 @@ function afterRemoval() {
 
 test.for(['message', 'gossip'] as const)('ignores a %s from a removed peer or a stranger', (tag) => {
   const { self, member, removed } = afterRemoval();
-  const record = member.state.own;
-  const event =
-    tag === 'message'
-      ? ({ tag, message: { t: 'facts', records: [record] } } as const)
-      : ({ tag, message: { t: 'facts', record } } as const);
+  const event = { tag, message: wholeFacts(member.state.own) };
   const heard = [removed.id, testSigner(9).peer, member.id].map((from) =>
     stepPeer(self.state, { ...event, from }, self.now()).state.facts.has(member.id),
   );
@@ -29,7 +25,7 @@ test.for(['message', 'gossip'] as const)('ignores a %s from a removed peer or a 
 
 test('a removed peer leaves the mesh and the route table, and its facts do not return', () => {
   const { self, member, removed } = afterRemoval();
-  self.hear(member, { t: 'facts', records: [removed.state.own] });
+  self.hear(member, wholeFacts(removed.state.own));
   expect(self.state.facts.has(removed.id)).toBe(false);
   for (const list of [
     only(self.effects, 'members').at(-1)?.members,

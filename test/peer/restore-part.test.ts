@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Bench, foundingOps, meet } from './builders.ts';
+import { Bench, foundingOps, meet, wholeFacts } from './builders.ts';
 
 const ops = foundingOps(2);
 
@@ -13,7 +13,7 @@ function restart(incarnation: number, stored = ops): readonly [Bench, Bench] {
 }
 
 function factsOfAnotherRun(incarnation: number) {
-  return { t: 'facts', records: [new Bench(1, { ops }, incarnation, 'another run').state.own] } as const;
+  return wholeFacts(new Bench(1, { ops }, incarnation, 'another run').state.own);
 }
 
 test('detects a restore from facts of a start that the disk does not know', () => {
@@ -32,7 +32,7 @@ test('detects a restore from own ops that the disk lacks', () => {
 test('an ordinary restart is not a restore', () => {
   const [self, other] = restart(3);
   self.hear(other, factsOfAnotherRun(2));
-  self.hear(other, { t: 'facts', records: [self.state.own] });
+  self.hear(other, wholeFacts(self.state.own));
   self.hear(other, { t: 'ops', ops: ops.map(({ bytes }) => bytes) });
   expect(self.state.restoredAt).toBeNull();
 });

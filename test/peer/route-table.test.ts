@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import type { AppId, BlobId, DynoId } from '../../src/ids.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
 import type { RouteTable } from '../../src/network/routing/table.ts';
-import { benches, meet, only } from './builders.ts';
-import type { Bench } from './builders.ts';
+import { benches, meet, only, wholeFacts } from './builders.ts';
+import type { Bench, wholeFacts } from './builders.ts';
 
 const APP = '00000000-0000-4000-8000-000000000001' as AppId;
 const NUMBER = 61_500;
@@ -71,7 +71,7 @@ test("every peer's table lists an internal port with the dynos that were given a
   });
   meet(a, b);
   b.hear(a, { t: 'ops', ops: a.stored.map(({ bytes }) => bytes) });
-  b.hear(a, { t: 'facts', records: [a.state.own] });
+  b.hear(a, wholeFacts(a.state.own));
   expect(tableOf(b).ports[NUMBER]?.up).toEqual([{ ...target, local: false, host: '127.0.0.1', port: 9 }]);
 });
 

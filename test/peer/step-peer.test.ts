@@ -1,11 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { AppId, BlobId, DynoId, ReleaseId } from '../../src/ids.ts';
-import { vectorOf } from '../../src/ledger/author-logs.ts';
 import type { Command, CommandOf } from '../../src/ledger/command.ts';
 import { homeKey, rendezvousOrder } from '../../src/ledger/home.ts';
 import type { PeerEffect } from '../../src/peer/effects.ts';
 import { nextWake } from '../../src/peer/step-peer.ts';
-import { Bench, benches, foundingOps, meet, only, sentTo } from './builders.ts';
+import { Bench, benches, foundingOps, meet, only, sentTo, wholeFacts } from './builders.ts';
 
 const APP = 'a0000000-0000-4000-8000-000000000001' as AppId;
 
@@ -63,26 +62,6 @@ describe('a write', () => {
     expect(home.state.fold.view.apps.get(APP)?.heads).toHaveLength(1);
   });
 
-  test('that an older home has made is answered once its ops arrive, even if the home does not announce them', () => {
-    const { home, asker, patch } = homeAndAsker();
-    asker.command(patch);
-    const written = home.command(patch);
-    const [{ result } = { result: null }] = only(written, 'answer');
-    const untold = { t: 'result', id: patch.type, result, vector: vectorOf(asker.state.logs) };
-    expect(only(asker.hear(home, untold as never), 'answer')).toEqual([]);
-    expect(only(asker.hear(home, { t: 'ops', ops: opsIn(written) }), 'answer')).toMatchObject([{ result }]);
-  });
-
-  test('is one release if an older home makes it too, after the requester has given up', () => {
-    const { home, asker, patch } = homeAndAsker();
-    const [asked] = sentTo(asker.command(patch), home).filter((message) => message.t === 'command');
-    asker.step({ tag: 'disconnected', peer: home.id });
-    const late = home.step({ ...asked, tag: 'command' } as never);
-    asker.hear(home, { t: 'ops', ops: opsIn(late) });
-    const app = asker.state.fold.view.apps.get(APP);
-    expect([app?.releaseIds.size, app?.releases.size, app?.heads.length]).toEqual([4, 3, 1]);
-  });
-
   test('that is too large for an op is rejected on any peer', () => {
     const { home, asker } = homeAndAsker();
     const commands = Array.from({ length: 10 }, (_, at) => [`p${at}`, 'x'.repeat(30_000)] as const);
@@ -115,23 +94,6 @@ describe('a write', () => {
     }
     expect(only(asker.effects, 'answer').filter(({ id }) => id === 'config.patch')).toHaveLength(1);
   });
-
-  test('from older agents is handed back to them, one at a time', () => {
-    const [a, b, c] = benches(3) as [Bench, Bench, Bench];
-    meet(a, b);
-    meet(a, c);
-    const command = { type: 'app.create', app: APP, name: 'blog', fallbackName: 'blog' } as const;
-    const context = { user: 'ann@example.com', request: null };
-    const asked = { t: 'command', id: 'same', command, context, vector: vectorOf(a.state.logs) } as const;
-    // Every version writes by itself after this error.
-    const handedBack = [{ t: 'result', id: 'same', result: { ok: false, error: { code: 'disk_full' } } }];
-    expect(sentTo(a.hear(b, asked), b)).toMatchObject(handedBack);
-    expect(sentTo(a.hear(c, asked), c)).toEqual([]);
-    expect(a.state.fold.view.apps.size).toBe(0);
-    const effects = a.hear(b, { t: 'ops', ops: opsIn(b.command(command)) });
-    expect(only(effects, 'sendOps')).toMatchObject([{ to: c.id, ranges: [{ author: b.id }] }]);
-    expect(sentTo(effects, c)).toMatchObject(handedBack);
-  });
 });
 
 describe('synchronisation', () => {
@@ -145,8 +107,8 @@ describe('synchronisation', () => {
     meet(a, b);
     const digest = sentTo(a.run(8_000), b).find(({ t }) => t === 'digest');
     expect(digest).toBeDefined();
-    b.hear(a, { t: 'facts', records: [a.state.own] });
-    a.hear(b, { t: 'facts', records: [b.state.own] });
+    b.hear(a, wholeFacts(a.state.own));
+    a.hear(b, wholeFacts(b.state.own));
     b.mono = a.mono;
     b.command({ type: 'key.rotate', key: 'k2' });
     expect(sentTo(b.hear(a, digest as never), a).map(({ t }) => t)).toEqual(['vector']);
@@ -155,7 +117,7 @@ describe('synchronisation', () => {
   test('at rest, digests travel with pings, and pings name no peer', () => {
     const [a, b] = two();
     meet(a, b);
-    a.hear(b, { t: 'facts', records: [b.state.own] });
+    a.hear(b, wholeFacts(b.state.own));
     const packets: string[] = [];
     for (let wakes = 0; wakes < 200; wakes += 1) {
       a.mono = Math.max(a.mono, nextWake(a.state));
@@ -176,7 +138,7 @@ describe('synchronisation', () => {
     meet(a, b);
     a.hear(b, { t: 'swim', message: { t: 'ping', n: 1, incarnation: 7, rumours: [], evidence: [] } });
     expect(a.state.membership.members.get(b.id)?.incarnation).toBe(7);
-    a.hear(b, { t: 'facts', records: [{ ...b.state.own, incarnation: 7, format: 20 }] });
+    a.hear(b, wholeFacts({ ...b.state.own, incarnation: 7, format: 20 }));
     const [ping] = only(a.step({ tag: 'connected', peer: b.id }), 'send');
     expect(ping?.message).toMatchObject({ message: { rumours: [{ peer: a.id, state: 'alive' }] } });
   });
@@ -250,12 +212,12 @@ describe('facts', () => {
     const [a, b] = two();
     meet(a, b);
     const facts = (incarnation: number, counter: number) => ({ ...b.state.own, incarnation, counter });
-    a.hear(b, { t: 'facts', records: [facts(3, 5)] });
+    a.hear(b, wholeFacts(facts(3, 5)));
     for (const old of [facts(3, 4), facts(2, 9), facts(3, 5)]) {
-      a.hear(b, { t: 'facts', records: [old] });
+      a.hear(b, wholeFacts(old));
       expect(a.state.facts.get(b.id)).toMatchObject({ incarnation: 3, counter: 5 });
     }
-    a.hear(b, { t: 'facts', records: [facts(4, 0)] });
+    a.hear(b, wholeFacts(facts(4, 0)));
     expect(a.state.facts.get(b.id)).toMatchObject({ incarnation: 4, counter: 0 });
   });
 
@@ -263,8 +225,8 @@ describe('facts', () => {
     const [a, b] = two();
     meet(a, b);
     const forgotten = { ...b.state.own, counter: b.state.own.counter + 8, draining: true };
-    a.hear(b, { t: 'facts', records: [forgotten] });
-    a.hear(b, { t: 'facts', records: [b.state.own] });
+    a.hear(b, wholeFacts(forgotten));
+    a.hear(b, wholeFacts(b.state.own));
     expect(a.state.facts.get(b.id)).toMatchObject({ draining: true });
     const [ask] = sentTo(b.step({ tag: 'connected', peer: a.id }), a);
     const told = sentTo(a.hear(b, ask as never), b).find(({ t }) => t === 'facts-page');
@@ -272,7 +234,7 @@ describe('facts', () => {
       only(b.hear(a, told as never), 'persist').map(({ records }) => records);
     expect(persisted()).toContainEqual({ incarnation: forgotten.incarnation + 1 });
     expect(persisted()).toEqual([]);
-    a.hear(b, { t: 'facts', records: [b.state.own] });
+    a.hear(b, wholeFacts(b.state.own));
     expect(a.state.facts.get(b.id)).toMatchObject({ draining: false });
   });
 });
@@ -321,7 +283,7 @@ test('ignores late messages from a removed peer', () => {
   expect(told?.members.map(({ peer }) => peer)).toEqual([c.id]);
   const { logs, facts } = a.state;
   a.hear(b, { t: 'ops', ops: b.stored.map(({ bytes }) => bytes) });
-  a.hear(b, { t: 'facts', records: [{ ...b.state.own, counter: 9 }, c.state.own] });
+  for (const facts of [{ ...b.state.own, counter: 9 }, c.state.own]) a.hear(b, wholeFacts(facts));
   expect(a.state.logs).toBe(logs);
   expect(a.state.facts).toBe(facts);
 });

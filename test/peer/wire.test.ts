@@ -6,6 +6,8 @@ import type { PeerMessage } from '../../src/peer/messages.ts';
 import { isBehind } from '../../src/peer/dynos/outdated-part.ts';
 import { parseGossip, parsePeerMessage } from '../../src/peer/parsing/parse-message.ts';
 import { benches, meet, only } from './builders.ts';
+import type { Command } from '../../src/ledger/command.ts';
+import type { PeerEffect } from '../../src/peer/effects.ts';
 
 const [self, other] = pair();
 
@@ -21,48 +23,12 @@ const ops = self.stored.map(({ bytes }) => bytes);
 const rumour = { peer: self.id, incarnation: 1, state: 'suspect', by: other.id };
 const evidence = { peer: self.id, by: other.id, incarnation: 1, found: 'gone' };
 const vector = { [`${other.id}/abcdefghijklmnop`]: 3 };
-const context = { user: 'ann@example.com', request: null };
 const app = 'a0000000-0000-4000-8000-000000000001';
-const slug = { id: 'f', bytes: 1, arch: 'x', stack: 's', processTypes: { web: 'x' }, commit: null };
 const swims = [
   { t: 'ping', n: 1, rumours: [rumour], evidence: [evidence] },
   { t: 'ack', n: 1, incarnation: 1, rumours: [rumour], evidence: [evidence] },
   { t: 'pingReq', n: 1, target: self.id, rumours: [rumour] },
   { t: 'indirect', n: 1, target: other.id, ok: true, incarnation: 1 },
-];
-const commands = [
-  { type: 'app.create', app, name: 'blog', fallbackName: 'blog' },
-  { type: 'app.update', app, name: 'blog', maintenance: true },
-  { type: 'app.destroy', app },
-  { type: 'config.patch', app, config: { KEY: new Uint8Array([1]) } },
-  { type: 'release.deploy', app, slug, description: 'x' },
-  { type: 'release.rollback', app, to: 'x' },
-  { type: 'release.merge', app },
-  { type: 'formation.scale', app, updates: [{ type: 'web', quantity: 1, by: 1, size: 'eco' }] },
-  { type: 'formation.restart', app, process: 'web', index: 1 },
-  { type: 'domain.add', app, hostname: 'a.b', domain: 'd' },
-  { type: 'domain.remove', app, hostname: 'a.b' },
-  { type: 'buildpacks.set', app, buildpacks: ['x'] },
-  { type: 'member.admit', peer: self.id, invite: 'x', name: 'x' },
-  { type: 'member.remove', peer: 'x' },
-  {
-    type: 'token.create',
-    token: 't',
-    hash: 'h',
-    user: 'u',
-    description: '',
-    scopes: ['global'],
-    expiresAt: null,
-    role: null,
-  },
-  { type: 'token.update', token: 't', hash: 'h', description: 'd', expiresAt: 1 },
-  { type: 'token.revoke', token: 't' },
-  { type: 'user.set', user: 'u', role: 'member' },
-  { type: 'user.first', user: 'u' },
-  { type: 'collaborator.set', app, user: 'u', permissions: ['view'] },
-  { type: 'app.transfer', app, to: 'u' },
-  { type: 'invite.create', invite: 'i', secretHash: 's', expiresAt: 1 },
-  { type: 'key.rotate', key: 'k' },
 ];
 const delta = deltaBetween(null, { ...other.state.own, counter: 2, relayed: { [other.id]: other.id } });
 /** One valid message of each kind. The tests corrupt these by replacing parts of them. */
@@ -77,15 +43,12 @@ const sound: object[] = [
   { t: 'facts-ask', id: 1, held: { [other.id]: null }, ledger: 'x' },
   { t: 'facts-page', id: 2, n: 0, pieces: [...delta.edits, delta], more: true },
   { t: 'facts-next', id: 1, n: 1 },
-  { t: 'facts', records: [{ ...other.state.own, counter: 2 }] },
-  ...commands.map((command) => ({ t: 'command', id: 'x', command, context, vector: {} })),
-  { t: 'command', id: 'x', command: commands[0], context, vector, key: app },
+  { t: 'command', id: 'x', vector, key: app, extraMs: 1 },
   { t: 'turn', key: app, ids: ['x'], vector },
   { t: 'turn-end', key: app, vector },
   { t: 'release-ask', app, release: 'x', attempts: ['x'], n: 1 },
   { t: 'release-answer', release: 'x', n: 1, objects: false },
-  { t: 'result', id: 'x', result: { ok: true, ops: ['x'] }, vector },
-  { t: 'result', id: 'x', result: { ok: false, error: { code: 'timeout', message: 'x' } }, vector },
+  { t: 'result', id: 'x', result: { ok: false, error: { code: 'timeout', message: 'x' } } },
 ];
 
 const junk = fc.oneof(
@@ -165,7 +128,7 @@ test('a malformed message from a member neither throws nor corrupts state', () =
 test('malformed gossip never throws', () => {
   const kinds: object[] = [
     { t: 'ops', ops },
-    { t: 'facts', record: other.state.own },
+    { t: 'facts-delta', delta },
   ];
   const gossip = fc
     .constantFrom(...kinds)
@@ -212,9 +175,14 @@ test('drops unknown fields from a probe', () => {
   expect(parsed.tag === 'message' && parsed.message).toEqual({ t: 'swim', message: ping });
 });
 
-test('hands an unknown command back to its sender', () => {
-  const command = { type: 'future.write', app: 7 };
-  const effects = self.hear(other, { t: 'command', id: 'c1', command, context, vector: {} } as never);
-  const [result] = only(effects, 'send').flatMap(({ message }) => (message.t === 'result' ? [message] : []));
-  expect(result?.result).toMatchObject({ ok: false, error: { code: 'disk_full' } });
+test('sends the fields that 0.24.0 requires', () => {
+  const [a, b] = pair();
+  const sent = (effects: readonly PeerEffect[], t: string) =>
+    only(effects, 'send').find(({ message }) => message.t === t)?.message;
+  expect(sent(a.hear(b, { t: 'digest', digest: 'other' }), 'vector')).toMatchObject({ asksFacts: true });
+  const create = { type: 'app.create', app, name: 'blog', fallbackName: 'blog' } as Command;
+  const asked = sent([...a.command(create), ...b.command(create)], 'command');
+  expect(asked).toMatchObject({ command: { type: '' }, context: { user: '', request: null } });
+  a.state = { ...a.state, storage: { code: 'disk_full', message: 'Full' } };
+  expect(sent(a.hear(b, asked!), 'result')).toMatchObject({ result: { ok: false }, vector: {} });
 });

@@ -1,6 +1,4 @@
 import { expect, test } from 'vitest';
-import { singletonRefusal } from '../../src/peer/older-agents.ts';
-import { SLUG } from '../api/slug.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { playSingleton, restartAgents, SingletonStage, WORKER } from './singleton-stage.ts';
 import { fragileSingletons } from '../../src/monitoring/problems/checks/apps.ts';
@@ -98,20 +96,4 @@ test.each([1, 2, 3])('warns about the majority only with two hosts (cluster of %
   const stage = new SingletonStage(count);
   const at = stage.peer(0);
   expect(fragileSingletons(at.state.fold.view, stage.app(at, stage.id))).toHaveLength(count === 2 ? 1 : 0);
-});
-
-test('app.json cannot add a singleton while a member runs an older agent', () => {
-  const stage = new SingletonStage(2);
-  const { state } = stage.peer(0);
-  const refusal = (type: string, format: number): string | undefined => {
-    const facts = new Map(state.facts.entries().map(([peer, known]) => [peer, { ...known, format }]));
-    const setup = { formation: { [type]: { quantity: 1, size: null, singleton: true } }, postdeploy: null };
-    return singletonRefusal(
-      { ...state, facts },
-      { type: 'release.deploy', app: stage.id, slug: { ...SLUG, setup }, description: 'Deploy' },
-      { user: 'ann@example.com', request: null },
-    )?.message;
-  };
-  expect(refusal('web', 3)).toContain('runs an older agent');
-  expect([refusal('web', 4), refusal(WORKER, 3)]).toEqual([undefined, undefined]);
 });

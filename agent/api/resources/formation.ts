@@ -85,7 +85,7 @@ function show(request: ApiRequest, app: App, type: ProcessType): FormationResour
 }
 
 function showAutosleep(request: ApiRequest): Reply<AutosleepResource> {
-  return ok(autosleepResource(request.view(), request.app(), request.peers()));
+  return ok(autosleepResource(request.app(), request.peers()));
 }
 
 function list(request: ApiRequest): Reply<readonly FormationResource[]> {

@@ -13,7 +13,6 @@ import type { Discovery } from './discovery.ts';
 import type { Gate } from './gate.ts';
 import { tunedGossipsub } from './gossip-tuning.ts';
 import type { Identity } from './identity.ts';
-import { lazyNoise } from './lazy-noise.ts';
 import { STREAMS_MAX } from './protocols.ts';
 import { SILENT_LOGGER } from './silent-logger.ts';
 import { WIDE_WINDOW_BYTES } from './stream-window.ts';
@@ -78,11 +77,7 @@ export async function startLibp2pNode({
         (components) => circuit.createTransport(components),
       ],
       connectionMonitor: { enabled: false },
-      // TLS uses Node's OpenSSL. Noise is the fallback for peers built without it.
-      connectionEncrypters: [
-        (components) => allowances.guardEncrypter(tls(components)),
-        (components) => allowances.guardEncrypter(lazyNoise(components)),
-      ],
+      connectionEncrypters: [(components) => allowances.guardEncrypter(tls(components))],
       streamMuxers: [() => allowances.guardMuxer(muxer())],
       connectionGater: {
         ...gate.connectionGater(),

@@ -2,14 +2,13 @@ import type { DynoId, PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App, FormationEntry } from '../../ledger/apps/app-types.ts';
 import { sleepsAfterMs } from '../../ledger/apps/autosleep.ts';
-import type { View } from '../../ledger/view.ts';
 import { quantityOf } from '../../ledger/apps/placement-rules.ts';
-import { preventsSleep, reportedSleep } from '../../lib/reports/reported-sleep.ts';
+import { reportedSleep } from '../../lib/reports/reported-sleep.ts';
 import { uuidOf } from '../../lib/names/uuid-of.ts';
 import { runningDynos, type RunningDyno } from './dyno.ts';
-import { peerRef, type PeerRef } from '../peer-names.ts';
 import { isoTime } from '../time.ts';
 import { canaryIndexes, isCanaryIndex } from '../../ledger/traffic/canary-dynos.ts';
+import { AUTOSLEEP_FIELDS } from '../../previous-release.ts';
 
 export type AutosleepResource = {
   /** What a user chose: minutes, `off` or `auto`. Null if nobody has. */
@@ -17,18 +16,16 @@ export type AutosleepResource = {
   /** The limit that applies to the current formation. Null if the app stays awake. */
   readonly minutes: number | null;
   readonly idle_since: string | null;
-  /** Peers that keep all apps awake until they are upgraded. */
-  readonly older_peers: readonly PeerRef[];
-};
+} & typeof AUTOSLEEP_FIELDS;
 
-export function autosleepResource(view: View, app: App, peers: readonly PeerStatus[]): AutosleepResource {
+export function autosleepResource(app: App, peers: readonly PeerStatus[]): AutosleepResource {
   const afterMs = sleepsAfterMs(app);
   const nap = reportedSleep(app, peers);
   return {
     setting: typeof app.autosleep === 'number' ? app.autosleep / 60 : app.autosleep,
     minutes: afterMs === null ? null : afterMs / 60_000,
     idle_since: nap === null ? null : isoTime(nap.since),
-    older_peers: peers.filter(preventsSleep).map(({ peer }) => peerRef(view, peer)),
+    ...AUTOSLEEP_FIELDS,
   };
 }
 

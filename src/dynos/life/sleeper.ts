@@ -31,8 +31,6 @@ export type Witness = {
 
 export type Surroundings = {
   readonly witnesses: readonly Witness[];
-  /** False if a request at some peer could not wake the app. */
-  readonly canWake: boolean;
   /** False while a dyno is starting, crashing or unplaced. Sleep would hide that fault. */
   readonly isSettled: boolean;
 };
@@ -42,16 +40,16 @@ export type SleeperStep = { readonly sleeper: Sleeper; readonly fact: NapFact; r
 /** Applies the rules at the top of `src/lib/reports/nap.ts`. */
 export function stepSleeper(before: Sleeper, around: Surroundings, now: Now): SleeperStep {
   const { afterMs, revision, usedAt, changedAt } = before;
-  const { witnesses, canWake, isSettled } = around;
+  const { witnesses, isSettled } = around;
   const next = ({ turn }: Nap): Nap => ({ turn: turn + 1, revision, since: now.wall });
   const isUsed = now.mono < usedAt + afterMs;
   const heard = witnesses.flatMap(({ fact }) => fact ?? []).reduce<Nap>(laterNap, before.nap);
-  const mustWake = isAsleep(heard) && (isUsed || !canWake || revision > heard.revision);
+  const mustWake = isAsleep(heard) && (isUsed || revision > heard.revision);
   const disputedUntil = isAsleep(heard) ? Math.max(...witnesses.map(disputesUntil)) : -Infinity;
   const nap = mustWake ? next(heard) : now.mono < disputedUntil ? before.nap : heard;
   const wokeAt = isAsleep(before.nap) && !isAsleep(nap) ? now.mono : before.wokeAt;
   const quietAt = Math.max(usedAt, changedAt, wokeAt, ...witnesses.map(lostUseAt)) + afterMs;
-  const isQuiet = isAsleep(nap) || (canWake && isSettled && now.mono >= quietAt);
+  const isQuiet = isAsleep(nap) || (isSettled && now.mono >= quietAt);
   const fallsAsleep = !isAsleep(nap) && isQuiet && witnesses.every((each) => agrees(each, nap));
   const sleeper = { ...before, wokeAt, nap: fallsAsleep ? next(nap) : nap };
   return {

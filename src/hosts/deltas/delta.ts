@@ -20,6 +20,9 @@ export type Item = string | Pick<DynoFact, 'dyno'> | readonly [string, unknown];
 
 export type FactsVersion = Pick<PeerFacts, 'incarnation' | 'counter' | 'series'>;
 
+/** Orders two versions, even of different series. */
+export type FactsRank = Pick<PeerFacts, 'incarnation' | 'counter'>;
+
 export type Edit = {
   readonly field: Collection;
   readonly put: readonly Item[];
@@ -40,23 +43,21 @@ type Fields = Record<string, unknown>;
 export const HEAD_FIELDS: ReadonlySet<string> = new Set(['peer', 'incarnation', 'counter', 'series']);
 
 export function versionOf({ incarnation, counter, series }: FactsVersion): FactsVersion {
-  return series === undefined ? { incarnation, counter } : { incarnation, counter, series };
+  return { incarnation, counter, series };
 }
 
-export function isNewer(a: FactsVersion, b: FactsVersion): boolean {
+export function isNewer(a: FactsRank, b: FactsRank): boolean {
   return a.incarnation > b.incarnation || (a.incarnation === b.incarnation && a.counter > b.counter);
 }
 
-/** Whether `a` is newer than `b`, or is the exact form of a copy that was made for older agents. */
-export function supersedes(a: FactsVersion, b: FactsVersion | null | undefined): boolean {
-  if (b === null || b === undefined) return true;
-  return isNewer(a, b) || (a.series !== undefined && b.series === undefined && !isNewer(b, a));
+/** Whether `a` is news to a peer that holds `b`, or nothing. */
+export function supersedes(a: FactsRank, b: FactsRank | null | undefined): boolean {
+  return b === null || b === undefined || isNewer(a, b);
 }
 
 /** Whether a copy of a peer's facts would keep others from taking its `own`. A restored disk reuses versions. */
 export function blocks(copy: FactsVersion, own: FactsVersion): boolean {
-  const isOtherSeries = copy.series !== undefined && copy.series !== own.series;
-  return isOtherSeries ? !isNewer(own, copy) : isNewer(copy, own);
+  return copy.series === own.series ? isNewer(copy, own) : !isNewer(own, copy);
 }
 
 export function deltaBetween(before: PeerFacts | null, after: PeerFacts): FactsDelta {
@@ -87,8 +88,8 @@ function editBetween(field: Collection, before: readonly Item[], after: readonly
 }
 
 /** Whether the delta was made from these facts. */
-export function follows(delta: FactsDelta, held: FactsVersion | undefined): boolean {
-  return held?.series !== undefined && held.series === delta.series && held.counter === delta.base;
+export function follows(delta: FactsDelta, held: FactsVersion): boolean {
+  return held.series === delta.series && held.counter === delta.base;
 }
 
 /** Fields and items that the delta does not name keep their identity, so readers can find changes with `===`. */

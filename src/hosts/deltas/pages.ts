@@ -37,7 +37,7 @@ export function joinPieces(pieces: readonly Piece[]): {
 }
 
 /** An item that is larger than `bytesMax` gets its own batch. */
-export function inBatches<T>(items: readonly T[], bytesMax: number): readonly (readonly T[])[] {
+function inBatches<T>(items: readonly T[], bytesMax: number): readonly (readonly T[])[] {
   const batches: T[][] = [];
   let room = 0;
   for (const item of items) {

@@ -108,7 +108,7 @@ export function aboutSelf(draft: Draft): Rumour {
   return { peer: self, incarnation, state: left ? 'left' : 'alive', by: self };
 }
 
-/** Replaces that rumour, which is two thirds of an idle ping, with its number. Older agents do not read this form. */
+/** Replaces that rumour, which is two thirds of an idle ping, with its number. */
 export function shortened(message: SwimMessage): SwimMessage {
   if (message.t !== 'ping') return message;
   const [own, ...rumours] = message.rumours;

@@ -13,11 +13,6 @@ export function reportedSleep(app: App, statuses: readonly PeerStatus[]): Nap | 
   return isAsleep(nap) && nap.revision >= revisionOf(app) ? nap : null;
 }
 
-/** Whether the peer's agent or router is too old to wake apps. No app sleeps while such a peer takes requests. */
-export function preventsSleep({ facts, verdict }: Pick<PeerStatus, 'facts' | 'verdict'>): boolean {
-  return facts !== null && facts.sleep === undefined && !isLost(verdict);
-}
-
 export function isLost(verdict: Verdict): boolean {
   return verdict === 'down' || verdict === 'gone';
 }

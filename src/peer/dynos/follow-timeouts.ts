@@ -3,8 +3,8 @@ import { slugTimeoutsOf } from '../../ledger/containers/slug-timeouts.ts';
 import type { View } from '../../ledger/view.ts';
 
 /**
- * A slug's dyno takes new timeouts as it runs. Replacing it would cut short the very work that a longer timeout is for,
- * and older agents would disagree about its generation. A wait that has begun keeps its limit.
+ * A slug's dyno takes new timeouts as it runs. Replacing it would cut short the very work that a longer timeout is for.
+ * A wait that has begun keeps its limit.
  */
 export function followTimeouts(life: DynoLife, { apps }: View): DynoLife {
   const { slot, state } = life;

@@ -2,7 +2,6 @@ import { parseSlotKey, type AppId } from '../../ids.ts';
 import { revisionOf, sleepsAfterMs } from '../../ledger/apps/autosleep.ts';
 import { verdictAt, verdictOf } from '../../hosts/membership/membership.ts';
 import { isAsleep, NEVER_SLEPT, type Naps } from '../../lib/reports/nap.ts';
-import { preventsSleep } from '../../lib/reports/reported-sleep.ts';
 import { stepSleeper, type Sleeper, type Surroundings } from '../../dynos/life/sleeper.ts';
 import { changingDynos } from './busy-dynos.ts';
 import type { PeerState, SleepState } from '../state.ts';
@@ -118,14 +117,12 @@ function sleepersInView({ state, now }: Work): ReadonlyMap<AppId, Sleeper> {
 
 function surroundingsOf(state: PeerState, app: AppId, isSettled: boolean): Surroundings {
   const witnesses = [...state.facts.values()].map((facts) => ({
-    facts,
     fact: facts.sleep?.[app],
     verdict: verdictOf(state.membership, facts.peer),
     verdictAt: verdictAt(state.membership, facts.peer),
   }));
   return {
     witnesses,
-    canWake: state.identity.hasOldRouter !== true && !witnesses.some(preventsSleep),
     isSettled: isSettled && state.placeFrom === null && !isBeingJudged(state.fold.view.apps.get(app)),
   };
 }

@@ -2,10 +2,8 @@ import { isNewer, versionOf } from '../../hosts/deltas/delta.ts';
 import type { Asking } from '../../hosts/deltas/exchange.ts';
 import type { PeerFacts } from '../../facts.ts';
 import type { PeerId } from '../../ids.ts';
-import { FORMAT_WITH_DELTAS } from '../../ledger/format.ts';
 import { verdictOf } from '../../hosts/membership/membership.ts';
 import type { FactVersions } from '../messages.ts';
-import { isOlderThan } from '../older-agents.ts';
 import type { PeerState } from '../state.ts';
 import { withEntry, withoutEntry, type Work } from '../work.ts';
 
@@ -68,12 +66,8 @@ export function askNeighbour(work: Work, peer: PeerId, peers: readonly PeerId[],
   state.exchange = { ...state.exchange, neighbour: { peer, id: state.exchange.lastId } };
 }
 
-export function canAsk(state: PeerState, peer: PeerId): boolean {
-  return (
-    state.connected.has(peer) &&
-    verdictOf(state.membership, peer) === 'alive' &&
-    !isOlderThan(state, peer, FORMAT_WITH_DELTAS)
-  );
+function canAsk(state: PeerState, peer: PeerId): boolean {
+  return state.connected.has(peer) && verdictOf(state.membership, peer) === 'alive';
 }
 
 export function isAskingNeighbour(work: Work): boolean {

@@ -1,7 +1,7 @@
 /*
  * Moves facts between peers. A peer broadcasts each change as a delta. Everything else, such as its list of blobs, is
  * sent only on request and one page at a time. A peer asks when a link comes up, when a delta does not follow its copy,
- * and when anti-entropy finds a newer version (`ask-facts.ts`). Older agents get whole records (`older-facts.ts`).
+ * and when anti-entropy finds a newer version (`ask-facts.ts`).
  *
  * A delta is applied only once it is complete. With half of a peer's dynos, others would take over the other half.
  */
@@ -16,7 +16,6 @@ import { assertNever } from '../../step.ts';
 import { askOwner, factsOf, PAGE_WAIT_MS, setAsking, stopAnswering } from './ask-facts.ts';
 import { onGreeting } from '../greeting.ts';
 import { onDelta } from './heard-facts.ts';
-import { tellOlderAgents } from './older-facts.ts';
 import { withEntry, type Work } from '../work.ts';
 
 /** Fits in a gossip message. */
@@ -38,7 +37,6 @@ export function publish(work: Work, facts: PeerFacts): void {
         ? { t: 'facts-delta', delta }
         : { t: 'facts-changed', version: versionOf(facts) },
   });
-  tellOlderAgents(work);
 }
 
 export function onFactsMessage(work: Work, from: PeerId, message: FactsMessage): void {

@@ -76,7 +76,7 @@ export function ownFacts(work: Work): PeerFacts {
     // An overloaded peer also avoids a slot to offer it to other peers.
     shy: [...new Set([...ofDynos.shy, ...handovers(state.placement)])].sort(),
     ...state.resources,
-    ...(state.identity.hasOldRouter === true ? {} : { sleep: state.sleep.facts }),
+    sleep: state.sleep.facts,
     ...(state.floating.seats.size === 0 ? {} : { floating: state.floating.facts }),
     ...(state.mirrors && { mirrors: state.mirrors }),
     ...(state.folders && { folders: state.folders }),

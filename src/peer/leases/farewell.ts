@@ -1,10 +1,8 @@
 import type { PeerId } from '../../ids.ts';
-import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
 import type { Roles } from '../../ledger/volumes/roles-types.ts';
 import { isPledged } from '../../ledger/volumes/roles.ts';
 import { volumesById } from '../../data/live-copies/held-mirrors.ts';
 import { votersOf } from '../../data/roles/ballot.ts';
-import { isOlderThan } from '../older-agents.ts';
 import { verdictOf } from '../../hosts/membership/membership.ts';
 import { peersOf } from '../../data/roles/voting.ts';
 import type { PeerState } from '../state.ts';
@@ -15,9 +13,7 @@ export function isCountedOn(state: PeerState): boolean {
   const { self, closing } = state;
   // A slow host misses probes, and needs this wait most.
   const listens = (peer: PeerId): boolean =>
-    state.connected.has(peer) &&
-    ['alive', 'unreachable'].includes(verdictOf(state.membership, peer)) &&
-    !isOlderThan(state, peer, FORMAT_WITH_PLEDGES);
+    state.connected.has(peer) && ['alive', 'unreachable'].includes(verdictOf(state.membership, peer));
   const bindsServer = (roles: Roles): boolean =>
     closing === 'shutdown' &&
     roles.isInSync &&

@@ -40,7 +40,7 @@ export function askForPledges(work: Work): number {
   renew(work, untold, now);
   for (const to of isHung ? [] : state.connected) {
     const keys = keysFor(state, to, votedOnBy(led, to));
-    const ask = { t: 'pledge-ask', run: state.own.series ?? '', askedAt: Math.floor(now) } as const;
+    const ask = { t: 'pledge-ask', run: state.own.series, askedAt: Math.floor(now) } as const;
     while (keys.length > 0)
       work.effects.push({ tag: 'send', to, message: { ...ask, keys: keys.splice(0, RENEWALS_MAX) } });
   }

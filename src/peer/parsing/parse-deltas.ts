@@ -44,8 +44,11 @@ function readPiece(value: unknown): Piece {
 
 function readVersion(value: unknown): FactsVersion {
   const fields = fieldsOf(value, 'version');
-  const version = { incarnation: countIn(fields, 'incarnation'), counter: countIn(fields, 'counter') };
-  return 'series' in fields ? { ...version, series: textIn(fields, 'series', 64) } : version;
+  return {
+    incarnation: countIn(fields, 'incarnation'),
+    counter: countIn(fields, 'counter'),
+    series: textIn(fields, 'series', 64),
+  };
 }
 
 function readDelta(value: unknown): FactsDelta {

@@ -151,12 +151,11 @@ const mirror = z.object({
   sentBytes: z.number().min(0).exactOptional(),
   problem: z.string().max(PROBLEM_LENGTH_MAX).exactOptional(),
 });
-/** Allows unknown fields from newer peers. */
-const facts = z.looseObject({
+const facts = z.object({
   peer: z.string().max(128),
   incarnation: z.number().int().min(0),
   counter: z.number().int().min(0),
-  series: z.string().max(64).exactOptional(),
+  series: z.string().max(64),
   name: z.string().max(256),
   version: z.string().max(64),
   format: z.number().int().min(1),
@@ -236,16 +235,10 @@ const facts = z.looseObject({
   shy: z.array(z.string().max(300)).max(10_000),
 });
 
-/** Validates another peer's facts. Returns null if they are malformed, so that a faulty peer cannot break this one. */
-export function parseFacts(record: unknown): PeerFacts | null {
-  const parsed = facts.safeParse(record);
-  return parsed.success ? (parsed.data as unknown as PeerFacts) : null;
-}
-
 const SHAPES: ReadonlyMap<string, z.ZodType> = new Map(Object.entries(facts.shape));
 const REQUIRED = [...SHAPES].filter(([, shape]) => shape.type !== 'optional').map(([field]) => field);
 
-/** Validates one field of a peer's facts. Unknown fields pass. Throws `Flaw`. */
+/** Validates one field of a peer's facts. Unknown fields from newer peers pass. Throws `Flaw`. */
 export function parseFact(field: string, value: unknown): unknown {
   const parsed = SHAPES.get(field)?.safeParse(value);
   if (parsed === undefined) return value;

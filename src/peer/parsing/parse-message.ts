@@ -35,16 +35,10 @@ const leaseVote = z.object({
 });
 const pledge = { run: id, askedAt: count, keys: z.array(id).max(RENEWALS_MAX) };
 const vector = record(z.number().int().min(0).max(Number.MAX_SAFE_INTEGER));
-/** Checks only the basic shape. `decide` validates the command, and `readBody` validates the resulting ops. */
-const command = z.looseObject({ type: z.string().max(64) });
-const context = z.object({ user: z.string().max(320), request: z.string().max(1_000).nullable() });
-const result = z.discriminatedUnion('ok', [
-  z.object({ ok: z.literal(true), ops: ids }),
-  z.object({
-    ok: z.literal(false),
-    error: z.looseObject({ code: z.string().max(64), message: z.string().max(10_000) }),
-  }),
-]);
+const result = z.object({
+  ok: z.literal(false),
+  error: z.looseObject({ code: z.string().max(64), message: z.string().max(10_000) }),
+});
 
 /** Reads a message of one kind. Throws `Flaw`. */
 type Reader<Message> = (fields: Fields) => Message;
@@ -58,7 +52,6 @@ const MESSAGES: { readonly [T in PeerMessage['t']]: Reader<PeerMessage & { t: T 
     z.object({
       t: z.literal('vector'),
       vector,
-      asksFacts: z.boolean().exactOptional(),
       facts: record(z.tuple([count, count])),
       final: z.boolean(),
     }),
@@ -75,16 +68,12 @@ const MESSAGES: { readonly [T in PeerMessage['t']]: Reader<PeerMessage & { t: T 
   'pledge-ask': shaped(z.object({ t: z.literal('pledge-ask'), ...pledge })),
   pledge: shaped(z.object({ t: z.literal('pledge'), ...pledge })),
   ops: readOps,
-  // Records are parsed individually later, so that one bad record does not discard the rest.
-  facts: shaped(z.object({ t: z.literal('facts'), records: z.array(z.unknown()).max(ENTRIES_MAX) })),
   command: shaped(
     z.object({
       t: z.literal('command'),
       id,
-      command,
-      context,
       vector,
-      key: z.string().exactOptional(),
+      key: z.string(),
       extraMs: count.exactOptional(),
     }),
   ),
@@ -96,12 +85,11 @@ const MESSAGES: { readonly [T in PeerMessage['t']]: Reader<PeerMessage & { t: T 
   'release-answer': shaped(
     z.object({ t: z.literal('release-answer'), release: id, n: count, objects: z.boolean() }),
   ),
-  result: shaped(z.object({ t: z.literal('result'), id, result, vector })),
+  result: shaped(z.object({ t: z.literal('result'), id, result })),
 };
 
 const GOSSIP: { readonly [T in GossipMessage['t']]: Reader<GossipMessage & { t: T }> } = {
   ops: readOps,
-  facts: shaped(z.object({ t: z.literal('facts'), record: z.unknown() })),
   'facts-delta': FACTS_READERS['facts-delta'],
   'facts-changed': FACTS_READERS['facts-changed'],
 };

@@ -67,6 +67,7 @@ export function peerFacts(peer: string, patch: Partial<PeerFacts> = {}): PeerFac
   return {
     peer: peer as PeerId,
     incarnation: 1,
+    series: 'first',
     counter: 0,
     name: peer,
     version: '0.1.0',
