@@ -243,7 +243,6 @@ export function tellsGuard(effect: PeerEffect): boolean {
 export function needsNoDisk(effect: PeerEffect): boolean {
   if (effect.tag === 'dyno') return effect.effect.tag !== 'start';
   if (!('message' in effect)) return overtakes(effect.tag, effect);
-  const { message } = effect;
-  if (message.t === 'result') return true;
-  return message.t.startsWith('facts') || message.t === 'swim' || message.t === 'lease-release';
+  const { t } = effect.message;
+  return t.startsWith('facts') || t === 'swim' || t === 'result' || t === 'lease-release';
 }

@@ -15,8 +15,6 @@ export type CommandContext = {
   readonly request: string | null;
   /** Shared by all writes of one thing that the user did, such as an install. */
   readonly act?: string | undefined;
-  /** Set by the peer that decides: every member has `FORMAT_WITH_LAST_WORD`. */
-  readonly hasLastWord?: boolean;
 };
 
 /** The result of `decide`: an error, or the ops to append (none if the write already exists or changes nothing). */

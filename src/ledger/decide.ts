@@ -23,9 +23,9 @@ const REQUEST_LENGTH_MAX = 200;
  */
 export function decide(fold: Fold, logs: AuthorLogs, command: Command, context: CommandContext): Decision {
   try {
-    const { request, user, hasLastWord = false } = context;
+    const { request, user } = context;
     const isLong = request !== null && request.length > REQUEST_LENGTH_MAX;
-    const by = { user, request: isLong ? digest(request) : request, hasLastWord };
+    const by = { user, request: isLong ? digest(request) : request };
     const repeats = repeatedWrite(fold, command, by);
     if (repeats !== null) return { ok: true, drafts: [], repeats };
     const stamp = by.request === null ? null : requestStamp(by.request, by.user, command);

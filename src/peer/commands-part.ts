@@ -14,9 +14,6 @@ import { vectorOf } from '../ledger/author-logs.ts';
 import { digest } from '../ledger/codec.ts';
 import type { Command, CommandContext, CommandResult } from '../ledger/command.ts';
 import { decide } from '../ledger/decide.ts';
-import { FORMAT_WITH_LAST_WORD } from '../ledger/format.ts';
-import { haveUpgraded } from '../upgraded.ts';
-import { peerStatusesIn } from './peer-statuses.ts';
 import { homeKey } from '../ledger/home.ts';
 import { copyText, REMOVED } from '../lib/reports/removed.ts';
 import { mayBelong, STANDING_WAIT_MS } from './boot-part.ts';
@@ -103,8 +100,7 @@ function commit(work: Work, { id, command, context }: Pick<Write, 'id' | 'comman
 export function write(work: Work, command: Command, context: CommandContext): CommandResult {
   const outdated = whyOutdated(work.state);
   if (outdated !== null) return { ok: false, error: outdated };
-  const hasLastWord = haveUpgraded(peerStatusesIn(work.state), FORMAT_WITH_LAST_WORD);
-  const decision = decide(work.state.fold, work.state.logs, command, { ...context, hasLastWord });
+  const decision = decide(work.state.fold, work.state.logs, command, context);
   if (!decision.ok) return decision;
   if (decision.repeats !== null) return { ok: true, ops: [decision.repeats] };
   if (decision.drafts.length === 0) return { ok: true, ops: [] };

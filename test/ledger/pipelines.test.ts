@@ -268,7 +268,7 @@ test('a var promotes no code that is held back, neither with its stand-in nor du
   peer.run(deploy('bad'));
   const failure = { cause: 'crash', reason: 'web.1 keeps crashing' };
   settle({ failure, hold: { round: 0, stage: 'held', type: 'web' } });
-  peer.run(setConfig({ A: '1' }), { hasLastWord: true });
+  peer.run(setConfig({ A: '1' }));
   expect(peer.decide(promotion(2))).toMatchObject({
     drafts: [{ body: { slug: { id: slugOf('good').id } } }],
   });

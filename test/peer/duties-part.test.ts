@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
 import type { PeerFacts } from '../../src/facts.ts';
-import type { AppId, LogDrainId, RepositoryId } from '../../src/ids.ts';
+import type { AppId, LogDrainId } from '../../src/ids.ts';
 import { shareDuties } from '../../src/peer/duties-part.ts';
 import { beginWork } from '../../src/peer/work.ts';
 import { Stage } from '../sim/stage.ts';
 import type { SimPeer } from '../sim/sim-peer.ts';
+import { OLDEST_FORMAT } from '../../src/ledger/format.ts';
 
 const COUNT = 12;
 
@@ -99,22 +100,15 @@ test('no peer keeps a duty that has ended', () => {
 test('never assigns a duty to an older agent that does not support it', () => {
   const { stage } = stageWithDuties();
   const [peer] = stage.peers as [SimPeer];
-  for (const app of peer.state.fold.view.apps.keys()) {
-    const repository = app as string as RepositoryId;
-    const secrets = { deployKey: null, hookSecret: Uint8Array.of(1), token: null };
-    const settings = { repository, url: 'https://git.invalid/a', branch: null, ...secrets, user: 'ada@x' };
-    stage.do(peer, { type: 'repository.set', app, settings });
-  }
-  stage.run(2_000);
   const dutiesWith = (others: Partial<PeerFacts>) => {
     const facts = new Map([...peer.state.facts].map(([id, its]) => [id, { ...its, ...others }]));
     const work = beginWork({ ...peer.state, facts }, { wall: 0, mono: 0 });
     shareDuties(work);
     return work.state.duties.map(({ kind }) => kind);
   };
-  const drains = dutiesWith({}).filter((kind) => kind === 'drain');
-  expect(dutiesWith({}).filter((kind) => kind === 'repository').length).toBeLessThan(3);
-  expect(dutiesWith({ format: 1 }).toSorted()).toEqual([...drains, ...Array<string>(3).fill('repository')]);
+  expect(dutiesWith({}).length).toBeLessThan(COUNT);
+  expect(dutiesWith({ format: OLDEST_FORMAT })).toEqual(dutiesWith({}));
+  expect(dutiesWith({ format: OLDEST_FORMAT - 1 })).toHaveLength(COUNT);
 });
 
 test("a peer without room for slugs hands over a site's orders, and keeps its other duties", () => {

@@ -133,14 +133,11 @@ describe('synchronisation', () => {
     expect(packets.filter((packet) => !packet.includes('ping') || packet.includes(a.id))).toEqual([]);
   });
 
-  test('a short ping reports the incarnation, and an older agent gets the long one', () => {
+  test('a short ping reports the incarnation', () => {
     const [a, b] = two();
     meet(a, b);
     a.hear(b, { t: 'swim', message: { t: 'ping', n: 1, incarnation: 7, rumours: [], evidence: [] } });
     expect(a.state.membership.members.get(b.id)?.incarnation).toBe(7);
-    a.hear(b, wholeFacts({ ...b.state.own, incarnation: 7, format: 20 }));
-    const [ping] = only(a.step({ tag: 'connected', peer: b.id }), 'send');
-    expect(ping?.message).toMatchObject({ message: { rumours: [{ peer: a.id, state: 'alive' }] } });
   });
 
   test('a burst of gaps triggers one request', () => {

@@ -27,7 +27,6 @@ const lease = { dyno: 'one', slot: 'app/web.1' };
 /** Each of these tells someone that earlier writes are stored. */
 const PROMISES = [
   { tag: 'answer', result: { ok: true } },
-  { tag: 'send', message: { t: 'result', result: { ok: true } } },
   { tag: 'send', message: { t: 'ops' } },
   { tag: 'send', message: { t: 'lease-vote', ...lease } },
   { tag: 'send', message: { t: 'lease-ask', ...lease } },

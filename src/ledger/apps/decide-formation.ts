@@ -29,7 +29,7 @@ type Scale = Pick<FormationEntry, 'quantity' | 'size' | 'stopped' | 'beforeDeplo
 export function scaleFormation(
   fold: Fold,
   command: CommandOf<'formation.scale'>,
-  { user, hasLastWord }: CommandContext,
+  { user }: CommandContext,
 ): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
   const wanted = new Map<ProcessType, Scale>();
@@ -59,7 +59,7 @@ export function scaleFormation(
     }
     wanted.set(type, { quantity, size: update.size === undefined ? before.size : mustSize(update.size) });
   }
-  const resumed = hasLastWord === true ? resumedTypes(app, wanted) : [];
+  const resumed = resumedTypes(app, wanted);
   const resumedAt = newestNumber(app);
   const drafts = [...withEarlierScale(app, wanted)]
     .filter(([type, { quantity, size, stopped }]) => {

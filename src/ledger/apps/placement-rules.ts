@@ -3,8 +3,6 @@ import type { SlugRef } from '../releases/release-types.ts';
 import type { App } from './app-types.ts';
 import { currentRelease } from '../releases/current-release.ts';
 
-/** Agents of earlier formats ignore pins and singletons. */
-export const RULES_FORMAT = 4;
 /** Higher indexes belong to canaries. */
 export const QUANTITY_MAX = 100;
 export const DEVICES_MAX = 16;

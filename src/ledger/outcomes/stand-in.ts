@@ -37,9 +37,9 @@ export function configDrafts(on: OnApp, config: Change['config'], by: CommandCon
   const { state, app } = on;
   const change = { description: configDescription(config), config };
   const serving = currentRelease(app);
-  if (isBehind(app) && serving && mayStandIn(on, serving, by) && wouldDiffer(app, serving, config))
+  if (isBehind(app) && serving && mayStandIn(on, serving) && wouldDiffer(app, serving, config))
     return pair(on, serving, change, by, 0, {});
-  const skipsWith = by.hasLastWord === true && isOvertaken(app) ? serving?.slug?.id : undefined;
+  const skipsWith = isOvertaken(app) ? serving?.slug?.id : undefined;
   return [
     releaseDraft(state, by, { cause: 'config', slug: null, ...change, ...(skipsWith && { skipsWith }) }),
   ];
@@ -55,7 +55,7 @@ export function draftsAfterHold(
   by: CommandContext,
   at: number,
 ): readonly OpDraft[] {
-  if (isConfigChange(held, fallback) || !mayStandIn(on, fallback, by) || !hasUntriedVars(on.app, fallback))
+  if (isConfigChange(held, fallback) || !mayStandIn(on, fallback) || !hasUntriedVars(on.app, fallback))
     return [];
   const isPending = on.app.heads.some((id) => on.app.releases.get(id)?.status === 'pending');
   // Both sides of a split then write the same two releases.
@@ -97,9 +97,8 @@ function pair(
 }
 
 /** A site gets its code and vars together. A deploy whose release command runs is about to get its own try. */
-function mayStandIn({ state, app }: OnApp, serving: Release, { hasLastWord }: CommandContext): boolean {
+function mayStandIn({ state, app }: OnApp, serving: Release): boolean {
   return (
-    hasLastWord === true &&
     app.ordered === undefined &&
     app.canary === null &&
     !isConfigChange(serving, snapshotOfHeads(state.releases)) &&

@@ -738,7 +738,7 @@ test('a var that is set while an update is held back reaches the old image, and 
   await check();
   settle(held);
   const config = { A: api.localPeer.seal(app().id, 'A', '1') };
-  api.localPeer.write({ type: 'config.patch', app: app().id, config }, { ...ANN, hasLastWord: true });
+  api.localPeer.write({ type: 'config.patch', app: app().id, config }, ANN);
   expect([running(), judge()]).toEqual(['["one"]', null]);
   settle({});
   expect([running(), judge()]).toEqual(['["two"]', null]);
@@ -756,10 +756,7 @@ test('a var that is set while an update is held back reaches the old image, and 
 test('a restore point names the held release if only that one runs', async () => {
   const old = await deploy({ process_types: { web: null, worker: 'work' } });
   const scale = (type: string, quantity: number) =>
-    api.localPeer.write(
-      { type: 'formation.scale', app: app().id, updates: [{ type, quantity }] },
-      { ...ANN, hasLastWord: true },
-    );
+    api.localPeer.write({ type: 'formation.scale', app: app().id, updates: [{ type, quantity }] }, ANN);
   const about = () =>
     ({ type: 'release.outcome', app: app().id, release: app().current as ReleaseId }) as const;
   const work = { localPeer: api.localPeer, job: { isEmpty: true } } as unknown as PointWork;
