@@ -1,9 +1,9 @@
 import ignore, { type Ignore } from 'ignore';
+import { BLOCK_BYTES, octal, writeHeader } from '../../src/lib/tar-header.ts';
 
 /** `path` is relative to the folder that the user has picked. */
 export type PickedFile = { readonly path: string; readonly content: Blob };
 
-const BLOCK_BYTES = 512;
 const NAME_BYTES_MAX = 100;
 const encoder = new TextEncoder();
 
@@ -39,23 +39,19 @@ export async function packFiles(files: readonly PickedFile[]): Promise<Blob> {
 }
 
 function entry(name: string, type: string, mode: number, content: Blob): Blob {
-  const header = new Uint8Array(BLOCK_BYTES);
-  const put = (at: number, text: string): void => header.set(encoder.encode(text), at);
-  encoder.encodeInto(name, header.subarray(0, NAME_BYTES_MAX));
-  // Mode, owner, group, size and time, then the checksum's place.
-  put(100, octal(mode, 8) + octal(0, 8) + octal(0, 8));
-  put(124, octal(content.size, 12) + octal(Math.floor(Date.now() / 1_000), 12));
-  put(148, ' '.repeat(8) + type);
-  put(257, 'ustar  ');
-  const checksum = header.reduce((sum, byte) => sum + byte, 0);
-  put(148, octal(checksum, 7));
+  const header = writeHeader(new Uint8Array(BLOCK_BYTES), {
+    name,
+    mode: octal(mode, 7),
+    uid: octal(0, 7),
+    gid: octal(0, 7),
+    size: octal(content.size),
+    time: octal(Math.floor(Date.now() / 1_000)),
+    type,
+    magic: 'ustar  ',
+  });
   return new Blob([
     header,
     content,
     new Uint8Array((BLOCK_BYTES - (content.size % BLOCK_BYTES)) % BLOCK_BYTES),
   ]);
-}
-
-function octal(value: number, bytes: number): string {
-  return `${value.toString(8).padStart(bytes - 1, '0')}\0`;
 }

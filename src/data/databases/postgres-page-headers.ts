@@ -1,4 +1,4 @@
-import { BLOCK_BYTES, sizeIn } from './tar-below.ts';
+import { BLOCK_BYTES, sizeIn } from '../../lib/tar-header.ts';
 
 const PAGE_BYTES = 8_192;
 const NAME_BYTES = 100;

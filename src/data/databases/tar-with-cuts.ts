@@ -1,11 +1,9 @@
-import { BLOCK_BYTES, sizeIn } from './tar-below.ts';
+import { BLOCK_BYTES, FIELD_AT, octal, sizeIn, USTAR, writeHeader } from '../../lib/tar-header.ts';
 
 /** restic's smallest chunk. */
 const CHUNK_BYTES = 512 * 1024;
 /** Smaller files are not worth a filler. */
 const LARGE_BYTES = 2 * 1024 ** 2;
-/** Offsets in a ustar header. */
-const [SIZE, CHECKSUM, TYPE, MAGIC] = [124, 148, 156, 257];
 /** Files, symbolic links and folders. */
 const PLAIN_TYPES = '025';
 
@@ -25,7 +23,8 @@ export async function* tarWithCuts(tar: AsyncIterable<Uint8Array>): AsyncGenerat
       rest = rest.subarray(piece.length);
       if (passBytes > 0) passBytes -= piece.length;
       // An extended header can override sizes. `pg_basebackup` writes none.
-      else if (!PLAIN_TYPES.includes(piece.toString('latin1', TYPE, TYPE + 1))) passBytes = Infinity;
+      else if (!PLAIN_TYPES.includes(piece.toString('latin1', FIELD_AT.type, FIELD_AT.type + 1)))
+        passBytes = Infinity;
       else {
         passBytes = Math.ceil(sizeIn(piece) / BLOCK_BYTES) * BLOCK_BYTES;
         if (passBytes >= LARGE_BYTES) yield filler;
@@ -40,13 +39,9 @@ export async function* tarWithCuts(tar: AsyncIterable<Uint8Array>): AsyncGenerat
 function comment(): Buffer {
   const bytes = CHUNK_BYTES + BLOCK_BYTES / 2;
   const entry = Buffer.alloc(CHUNK_BYTES + 2 * BLOCK_BYTES);
-  entry.write('PaxHeader');
-  for (const field of [100, 108, 116, 136]) entry.write('0000000', field);
-  entry.write(bytes.toString(8).padStart(11, '0'), SIZE);
-  entry.write('x', TYPE);
-  entry.write('ustar\u000000', MAGIC);
-  const sum = entry.fill(' ', CHECKSUM, CHECKSUM + 8).reduce((total, byte) => total + byte, 0);
-  entry.write(`${sum.toString(8).padStart(6, '0')}\0`, CHECKSUM);
+  const zero = octal(0, 7);
+  const zeros = { mode: zero, uid: zero, gid: zero, time: zero };
+  writeHeader(entry, { name: 'PaxHeader', ...zeros, size: octal(bytes), type: 'x', magic: USTAR });
   entry.write(`${`${bytes} comment=`.padEnd(bytes - 1, '-')}\n`, BLOCK_BYTES);
   return entry;
 }

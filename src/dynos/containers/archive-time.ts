@@ -3,9 +3,7 @@
  * own headers then stay the same from build to build, so a site need not download them again.
  */
 import type { Header } from 'tar-stream';
-
-const BLOCK_BYTES = 512;
-const FIELD_AT = { mode: 100, size: 124, checksum: 148, type: 156, magic: 257 } as const;
+import { BLOCK_BYTES, octal, USTAR, writeHeader } from '../../lib/tar-header.ts';
 
 /** The blocks to put in front of a tar. tar-stream hides global headers, so the first entry repeats the time. */
 export function timeHeaders(ms: number): Buffer {
@@ -23,14 +21,13 @@ export function archiveTime({ pax }: Header): Date | null {
 
 function paxBlocks(type: 'g' | 'x', record: string): Buffer {
   const blocks = Buffer.alloc(2 * BLOCK_BYTES);
-  blocks.write('pax_header');
-  blocks.write('0000644', FIELD_AT.mode);
-  blocks.write(record.length.toString(8).padStart(11, '0'), FIELD_AT.size);
-  blocks.write(' '.repeat(8), FIELD_AT.checksum);
-  blocks.write(type, FIELD_AT.type);
-  blocks.write('ustar\u000000', FIELD_AT.magic);
-  const checksum = blocks.reduce((sum, byte) => sum + byte, 0);
-  blocks.write(`${checksum.toString(8).padStart(6, '0')}\0`, FIELD_AT.checksum);
+  writeHeader(blocks, {
+    name: 'pax_header',
+    mode: '0000644',
+    size: octal(record.length),
+    type,
+    magic: USTAR,
+  });
   blocks.write(record, BLOCK_BYTES);
   return blocks;
 }
