@@ -5,7 +5,7 @@ import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { askYesOrNo } from '../lib/line/confirm.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { World } from '../lib/line/world.ts';
-import { parseSizeMiB } from '../lib/line/parse-size.ts';
+import { parseSizeMiB } from '../../src/lib/text/parse-size.ts';
 import { keyValue } from '../../src/lib/text/overridden.ts';
 
 const FORMS = 'Use days=NUMBER, budget=SIZE such as 500MB or 20GB, or target=TARGET';

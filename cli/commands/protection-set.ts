@@ -1,7 +1,7 @@
 import { showPolicy } from '../lib/data/policy.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { parseSizeMiB } from '../lib/line/parse-size.ts';
+import { parseSizeMiB } from '../../src/lib/text/parse-size.ts';
 import { keyValue } from '../../src/lib/text/overridden.ts';
 
 const FORMS =

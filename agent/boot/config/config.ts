@@ -16,6 +16,7 @@ import {
 } from '../../../src/lib/settings/host-settings.ts';
 import { STEADY_MS } from '../../../src/outcomes/limits.ts';
 import { conflictingKeys } from '../../../src/lib/text/overridden.ts';
+import { parseSizeMiB } from '../../../src/lib/text/parse-size.ts';
 
 export const DYNO_DISK_MIB = 20_480;
 
@@ -317,9 +318,8 @@ function parseBackupDir(text: string | null): string | null {
 
 function parseBackupQuota(text: string | null): number | null {
   if (text === null) return null;
-  const [, count, unit] = /^(\d{1,6}(?:\.\d{1,3})?) ?([MGT])(?:I?B)?$/.exec(text.toUpperCase()) ?? [];
-  const quotaMiB = Math.floor(Number(count) * 1024 ** 'MGT'.indexOf(unit ?? ''));
-  if (Number.isSafeInteger(quotaMiB * 1024 ** 2)) return quotaMiB;
+  const quotaMiB = parseSizeMiB(text);
+  if (quotaMiB !== null) return quotaMiB;
   throw invalidValue('backup-quota', text, 'Use a size with the unit M, G or T, such as 500G');
 }
 

@@ -1,5 +1,6 @@
 import { UsageError } from '../../../line/cli-error.ts';
 import { isList, isMap, type Tree, type TreeMap } from './tree.ts';
+import { parseDockerSizeMiB } from '../../../../../src/lib/text/parse-size.ts';
 
 const UNIT_SECONDS: Readonly<Record<string, number>> = {
   ns: 1e-9,
@@ -88,11 +89,11 @@ export class Field {
   }
 
   mebibytes(): number | null {
-    if (this.value === '-1') return null;
-    const match = this.#match(/^(\d+(?:\.\d+)?(?:e\d+)?) ?(?:([kmgt])i?)?b?$/i, 'a size such as 512m');
-    if (match === null) return null;
-    const power = 'bkmgt'.indexOf(match[2]?.toLowerCase() ?? 'b');
-    return Math.ceil(Number(match[1]) * 1_024 ** (power - 2));
+    const text = this.text()?.trim() ?? '';
+    if (text === '' || text === '-1') return null;
+    const mib = parseDockerSizeMiB(text, 'b');
+    if (mib === null) throw this.invalid(`expected a size such as 512m, got "${text}"`);
+    return mib;
   }
 
   /** Counts everything below this field as read. */

@@ -1,6 +1,7 @@
 /* Reads what Dokku 0.25 to 0.38 print. Few commands of the older versions offer JSON. */
 import { stripVTControlCharacters } from 'node:util';
 import { CliError } from '../../../line/cli-error.ts';
+import { parseDockerSizeMiB } from '../../../../../src/lib/text/parse-size.ts';
 
 /** The values of a `PLUGIN:report`, by lower-case label: `domains app vhosts`. Empty values are left out. */
 export type Report = ReadonlyMap<string, string>;
@@ -94,8 +95,8 @@ export function memoryMiBOf(report: Report, type: string): number | null {
   // Older versions leave out the plugin's name.
   const labels = [labelOf(type), '_default_'].flatMap((name) => [name, `resource ${name}`]);
   const limit = labels.map((label) => report.get(`${label} limit memory`)).find(Boolean) ?? '';
-  const [, amount, unit = 'm'] = /^([\d.]+)([bkmg])?/.exec(limit.toLowerCase()) ?? [];
-  return Number(amount) > 0 ? Number(amount) * 1024 ** ('bkmg'.indexOf(unit) - 2) : null;
+  const mib = parseDockerSizeMiB(limit, 'm');
+  return mib === 0 ? null : mib;
 }
 
 /** Skips the text that Dokku, an entrypoint or a profile script prints before an archive. */
