@@ -1,23 +1,21 @@
 import { withRedisAdvice } from '../../../src/lib/databases/redis/advice.ts';
+import { LineSplitter } from '../../../src/lib/text/line-splitter.ts';
 
 /** Prints a command's output as whole lines. */
 export class LinePrinter {
   readonly #print: (line: string) => void;
   readonly #decoder = new TextDecoder();
-  #rest = '';
+  readonly #lines = new LineSplitter();
 
   constructor(print: (line: string) => void) {
     this.#print = withRedisAdvice(print);
   }
 
   write(chunk: Uint8Array): void {
-    const lines = (this.#rest + this.#decoder.decode(chunk, { stream: true })).split('\n');
-    this.#rest = lines.pop() ?? '';
-    for (const line of lines) this.#print(line.replace(/\r$/, ''));
+    for (const line of this.#lines.push(this.#decoder.decode(chunk, { stream: true }))) this.#print(line);
   }
 
   end(): void {
-    if (this.#rest !== '') this.#print(this.#rest);
-    this.#rest = '';
+    for (const line of this.#lines.end()) this.#print(line);
   }
 }

@@ -1,3 +1,7 @@
+import { LineSplitter } from '../../../src/lib/text/line-splitter.ts';
+
+const ROW_CHARS_MAX = 2 ** 24;
+
 export type ServerEvent = {
   /** Send this as Last-Event-ID to resume after the event. */ readonly id: string | null;
   readonly lines: readonly string[];
@@ -7,17 +11,14 @@ export type ServerEvent = {
 export class SseParser {
   /** The reconnection delay, if the server has sent one. */
   retryMs: number | null = null;
-  #rest = '';
+  readonly #rows = new LineSplitter(ROW_CHARS_MAX);
   #id: string | null = null;
   #lines: string[] = [];
 
   /** Returns the events that this chunk completes. */
   push(text: string): readonly ServerEvent[] {
-    const rows = (this.#rest + text).split('\n');
-    this.#rest = rows.pop() ?? '';
     const events: ServerEvent[] = [];
-    for (const row of rows) {
-      const field = row.endsWith('\r') ? row.slice(0, -1) : row;
+    for (const field of this.#rows.push(text)) {
       if (field !== '') this.#take(field);
       else if (this.#lines.length > 0) {
         events.push({ id: this.#id, lines: this.#lines });

@@ -15,6 +15,7 @@ import type { ImageBuilder } from './open-builder.ts';
 import type { ImagePlan } from './image-plan.ts';
 import { StepScores } from './step-scores.ts';
 import { sheddable } from '../../../lib/processes/shed-bulk.ts';
+import { lastWritten, LineSplitter } from '../../../../src/lib/text/line-splitter.ts';
 
 export type ImageJob = {
   readonly builder: ImageBuilder;
@@ -146,9 +147,6 @@ async function hintOn(
   return `This peer uses ${await engine()}. If the Dockerfile needs newer syntax, add this first line: # syntax=docker/dockerfile:1`;
 }
 
-// A step may print progress dots indefinitely without a newline.
-const LINE_CHARS_MAX = 16 * 1024;
-
 type Steps = {
   /** The image id of each finished stage. BuildKit reports only the last. */
   readonly stages: string[];
@@ -162,7 +160,7 @@ async function followBuild(
   steps: Steps,
   print: (line: string) => void,
 ): Promise<void> {
-  let rest = '';
+  const lines = new LineSplitter();
   const textOf = await readTraces();
   await followAnswer(answer, ({ stream: line, status, id, aux }) => {
     if (typeof aux === 'object' && aux.ID !== undefined) steps.stages.push(aux.ID);
@@ -172,11 +170,9 @@ async function followBuild(
     if (status !== undefined && (id === undefined || /complete|exists/i.test(status))) {
       print(`       ${id ?? ''} ${status}`);
     }
-    const lines = (rest + (stream ?? '')).split('\n');
-    rest = (lines.pop() ?? '').slice(-LINE_CHARS_MAX);
-    for (const line of lines) print(`       ${line.replace(/\r$/, '').replace(/^.*\r/, '')}`);
+    for (const line of lines.push(stream ?? '')) print(`       ${lastWritten(line)}`);
   });
-  if (rest !== '') print(`       ${rest}`);
+  for (const line of lines.end()) print(`       ${line}`);
 }
 
 function reasonOf(error: unknown): string {

@@ -7,6 +7,7 @@ import { pack } from 'tar-stream';
 import { fileError } from '../../line/file-error.ts';
 import { portablePath } from '../../portable-path.ts';
 import { commandFinder } from './command-finder.ts';
+import { LineSplitter } from '../../../../src/lib/text/line-splitter.ts';
 
 const INCLUDE = /^[ \t]*\\(i|include|ir|include_relative)[ \t]+(?:'([^']+)'|([^\s;]+))/;
 const OUTPUT = /^[ \t]*\\(?:o|out|gx?|w|write)[ \t]+(?:'([^']+)'|([^\s;(][^\s;]*))/;
@@ -147,16 +148,15 @@ async function* commandLines(path: string): AsyncGenerator<string> {
   // The decoder drops a byte order mark.
   const decoder = new TextDecoder();
   const commandIn = commandFinder();
-  let rest = '';
+  // One INSERT can hold a whole table.
+  const splitter = new LineSplitter(2 ** 28);
   try {
     for await (const chunk of createReadStream(path)) {
-      const lines = decoder.decode(chunk as Buffer, { stream: true }).split('\n');
-      lines[0] = `${rest}${lines[0]}`;
-      rest = lines.pop() ?? '';
+      const lines = splitter.push(decoder.decode(chunk as Buffer, { stream: true }));
       yield* lines.flatMap((line) => commandIn(line) ?? []);
     }
   } catch (error) {
     throw fileError(path, error);
   }
-  yield commandIn(rest) ?? '';
+  yield* splitter.end().flatMap((line) => commandIn(line) ?? []);
 }
