@@ -1,8 +1,9 @@
 /*
  * Upgrades three agents under constant requests. `npm run upgrade-lab -- STEP...` runs only some steps:
  *
- * - 9e231cb, 67229edd, 66c8d609: a furnished cluster of that commit takes all upgrade steps, and must equal a new one
- * - old: from the real package of `OLD_COMMIT`, with its CLI, and on to another build of today's version
+ * - old: three hosts and a site, from the previous release's real package and with its CLI, while one host is off for a while
+ * - furnished: a cluster with databases comes from that release, takes all upgrade steps, and must equal a new one
+ * - behind: the same from a much older version, which must refuse the upgrade, so that all hosts stop and start
  * - good: the real package from a registry
  * - broken: three broken packages
  * - power: a power cut during a host's trial
@@ -11,6 +12,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { readChoice } from '../agent/hosts/upgrades/choice.ts';
 import { buildOf, parseBuild } from '../outside/build.ts';
 import { answers, deploy, formationMet, writeApp } from '../test/cluster/apps.ts';
@@ -28,34 +30,36 @@ import {
 import { agentLauncher, KITH, ROOT } from './lib/agent-process.ts';
 import { hostProcesses } from './lib/host-processes.ts';
 import { must, run } from './lib/kith.ts';
-import { installOldPackage, packKith } from './lib/old-package.ts';
+import { installOldPackage, packKith, PREVIOUS_RELEASE } from './lib/old-package.ts';
 import { upgradeFurnished } from './lib/upgrade-furnished.ts';
 import { siteInvite, siteWhen } from '../test/helpers/sites.ts';
 import type { RolloutResource } from '../src/api/sites/rollout.ts';
 
 const APP = 'steady';
 const VERSION = '99.0.0';
-const OLD_COMMIT = '67229edd';
-const FIRST_COMMIT = '9e231cb';
-const FURNISHED = [FIRST_COMMIT, OLD_COMMIT, '66c8d609'];
+/** Kith 0.5.0. */
+const FAR_BEHIND = '66c8d609';
 const ENV = { KITH_RUNTIME: process.env['KITH_RUNTIME'] ?? 'process' };
 const LONG = { withinMs: 1_800_000 };
 
 using cluster = new Cluster(3, ENV);
 const ash = cluster.peer('ash');
 const STEPS: Readonly<Record<string, () => Promise<void>>> = { old, good, broken, power, sites };
-const steps = process.argv.length > 2 ? process.argv.slice(2) : [...FURNISHED, ...Object.keys(STEPS)];
-const installed = steps.includes('old')
-  ? await installOldPackage(OLD_COMMIT, join(cluster.dir, 'old'))
-  : agentLauncher();
-for (const commit of FURNISHED.filter((each) => steps.includes(each))) {
-  const program = await installOldPackage(commit, join(cluster.dir, commit));
-  console.log(`From ${commit}:`);
-  await upgradeFurnished(
-    { program, file: commit === FIRST_COMMIT ? null : await packKith(ROOT, cluster.dir) },
-    ENV,
-  );
+const steps =
+  process.argv.length > 2 ? process.argv.slice(2) : ['behind', 'furnished', ...Object.keys(STEPS)];
+const previous = steps.some((name) => name === 'old' || name === 'furnished')
+  ? await installOldPackage(PREVIOUS_RELEASE, join(cluster.dir, 'old'))
+  : '';
+const today = steps.some((name) => ['old', 'furnished', 'behind'].includes(name))
+  ? await packKith(ROOT, cluster.dir)
+  : '';
+const installed = steps.includes('old') ? previous : agentLauncher();
+if (steps.includes('behind')) {
+  const program = await installOldPackage(FAR_BEHIND, join(cluster.dir, 'behind'));
+  await upgradeFurnished({ program, file: today, isBehind: true }, ENV);
 }
+if (steps.includes('furnished'))
+  await upgradeFurnished({ program: previous, file: today, isBehind: false }, ENV);
 if (steps.some((name) => name in STEPS)) await onBareCluster();
 
 async function onBareCluster(): Promise<void> {
@@ -77,11 +81,41 @@ async function onBareCluster(): Promise<void> {
 }
 
 async function old(): Promise<void> {
-  const today = await packKith(ROOT, cluster.dir);
   const build = buildOf(join(ROOT, 'dist'));
-  const versions = async (): Promise<unknown> => new Set((await ash.peers()).map(({ version }) => version));
-  await underTraffic(['upgrade', today], /3 of 3 hosts/, installed);
-  assert.deepEqual(await versions(), new Set([build]));
+  const [birch, cedar, site] = [cluster.peer('birch'), cluster.peer('cedar'), cluster.stranger('derby')];
+  const oldKith = (...args: readonly string[]): Promise<string> => ash.kith(args, { program: previous });
+  const versions = async (peer = ash): Promise<ReadonlySet<unknown>> =>
+    new Set((await peer.peers()).map(({ version }) => version));
+  const runsToday = (peer: Peer): Promise<unknown> =>
+    eventually(async () => isDeepStrictEqual(await versions(peer), new Set([build])), {
+      ...LONG,
+      everyMs: 500,
+    });
+  await site.start({ program: previous, args: ['--join', await siteInvite(ash, site.name)] });
+  await siteWhen(ash, site.name);
+  await oldKith('sites:deploy', '--wait', '5s', '-a', APP);
+  await answers(site, APP, /web/);
+
+  const traffic = new Traffic([ash, birch, site], APP);
+  await cedar.stop();
+  await underTraffic(['upgrade', today], /2 of 3 hosts/, previous, [ash, birch]);
+  await deploy(ash, APP, writeApp(join(cluster.dir, APP), 'meanwhile'));
+  await cedar.start({ program: previous });
+  await answers(cedar, APP, /web/);
+  const atCedar = new Traffic([cedar], APP);
+  for (const peer of [ash, site]) await runsToday(peer);
+  console.log(await ash.kith(['upgrade:finish', '--confirm', 'upgrade'], LONG));
+  for (const peer of [...cluster.peers, site]) await answers(peer, APP, /^meanwhile web/);
+  for (const each of [traffic, atCedar]) await each.stop();
+  const failures = [...traffic.failures, ...atCedar.failures];
+  console.log(
+    `${failures.length} of ${traffic.asked + atCedar.asked} requests failed at three hosts and a site`,
+  );
+  assert.deepEqual(failures.slice(0, 10), []);
+  console.log(await oldKith('cluster'), await oldKith('sites'));
+  await site.stop();
+  await ash.kith(['sites:remove', site.name, '--confirm', site.name]);
+
   assert.match((await ash.tryKith(['upgrade', today])).stderr, /already run/);
   await deploy(ash, APP, writeApp(join(cluster.dir, APP), 'upgraded'));
   await formationMet(ash, APP, 3);
@@ -177,9 +211,14 @@ async function sites(): Promise<void> {
   assert.deepEqual(traffic.failures.slice(0, 10), []);
 }
 
-async function underTraffic(args: readonly string[], expected: RegExp, cli: string = KITH): Promise<void> {
+async function underTraffic(
+  args: readonly string[],
+  expected: RegExp,
+  cli: string = KITH,
+  hosts: readonly Peer[] = cluster.peers,
+): Promise<void> {
   const began = performance.now();
-  const traffic = new Traffic(cluster.peers, APP);
+  const traffic = new Traffic(hosts, APP);
   const env = { KITH_HOST: `unix:${join(ash.dir, 'kith.sock')}` };
   const { stdout, stderr } = await run(cli, args, { ...LONG, env });
   await traffic.stop();

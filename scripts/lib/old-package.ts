@@ -2,6 +2,8 @@ import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { must, run } from './kith.ts';
 
+/** The commit of Kith 0.24.0. */
+export const PREVIOUS_RELEASE = '6bf97d49';
 const LONG = { withinMs: 1_200_000 };
 
 /** Runs `npm pack` on the checkout `source`. @returns the package's path in the folder `to` */

@@ -3,12 +3,12 @@ import type { UpgradeStepsResource } from '../../src/api/hosts/upgrade-step.ts';
 import type { ServerStatus } from '../../src/api/servers/status-types.ts';
 import { Cluster, inviteOf, startCluster } from '../../test/cluster/cluster.ts';
 import { eventually } from '../../test/helpers/eventually.ts';
-import { clusterProfile, WEB_PORTS } from '../../test/hosts/upgrades/cluster-profile.ts';
+import { clusterProfile } from '../../test/hosts/upgrades/cluster-profile.ts';
 import { addCopyAndSchedules, addStores, furnish, type Kith } from '../../test/hosts/upgrades/furnish.ts';
 import { Writer } from '../../test/hosts/upgrades/writer.ts';
 
-/** `program` is the old launcher. Without today's `file`, that version has no `kith upgrade`, live copies or schedules. */
-export type OldVersion = { readonly program: string; readonly file: string | null };
+/** `program` is the old launcher, and `file` today's package. `isBehind`: the two cannot form a cluster. */
+export type OldVersion = { readonly program: string; readonly file: string; readonly isBehind: boolean };
 
 const LONG = { withinMs: 1_800_000 };
 
@@ -38,7 +38,7 @@ async function profileOf(given: Cluster, prepare: (cluster: Cluster) => Promise<
   }
 }
 
-async function upgrade(cluster: Cluster, { program, file }: OldVersion): Promise<void> {
+async function upgrade(cluster: Cluster, { program, file, isBehind }: OldVersion): Promise<void> {
   const [ash, birch] = [cluster.peer('ash'), cluster.peer('birch')];
   const oldKith: Kith = (args) => ash.kith(args, { ...LONG, program });
   await ash.start({ program });
@@ -47,7 +47,7 @@ async function upgrade(cluster: Cluster, { program, file }: OldVersion): Promise
   await cluster.allAlive();
   await furnish(oldKith);
   await oldKith(['ps:scale', 'web=2', '-a', 'shop']);
-  if (file !== null) await addCopyAndSchedules(oldKith, birch.name);
+  await addCopyAndSchedules(oldKith, birch.name);
 
   let entrance = birch;
   await using writer = new Writer((app, path) => entrance.request(app, path));
@@ -67,11 +67,19 @@ async function upgrade(cluster: Cluster, { program, file }: OldVersion): Promise
       await cluster.allAlive();
     }
   };
-  if (file === null) await reinstall();
-  else console.log(await oldKith(['upgrade', file]));
+  if (isBehind) {
+    const { status, stdout, stderr } = await ash.tryKith(['upgrade', file], { ...LONG, program });
+    console.log(stdout, stderr);
+    assert.equal(status, 1);
+    assert.match(stdout + stderr, /0\.24\.0/);
+    await check('During the refused upgrade');
+    for (const peer of cluster.peers) await peer.stop();
+    await Promise.all(cluster.peers.map((peer) => peer.start()));
+    await cluster.allAlive();
+    for (const app of ['shop', 'notes']) await ash.kith(['ps:wait', '-a', app], LONG);
+  } else console.log(await oldKith(['upgrade', file]));
   await check('During the upgrade');
 
-  await ash.kith(['upgrade:finish', WEB_PORTS, '--decline']);
   console.log(await ash.kith(['upgrade:finish', '--confirm', 'upgrade'], LONG));
   await check('During the steps');
   const { steps } = await ash.call<UpgradeStepsResource>('/kith/upgrade/steps');

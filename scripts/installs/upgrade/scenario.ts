@@ -13,19 +13,18 @@ import { Writer } from '../../../test/hosts/upgrades/writer.ts';
 import { ROOT } from '../../lib/agent-process.ts';
 import { appRequest } from '../../lib/app-request.ts';
 import { buildDebianPackage } from '../../lib/debian-package.ts';
-import { buildOldDebianPackage } from '../../lib/old-package.ts';
+import { buildOldDebianPackage, PREVIOUS_RELEASE } from '../../lib/old-package.ts';
 import type { LabHost } from '../lab-host.ts';
 import type { Lab } from '../lab-types.ts';
 import { hostApi } from './host-api.ts';
 import { furnishOldCluster, installOldCluster, type Hosts } from './old-cluster.ts';
 
-const OLD_COMMIT = '66c8d609';
 const INSTALLED_FILES = readScript(import.meta.dirname, 'installed-files.sh');
 const SETTINGS = 'sudo cat /var/lib/kith/kith.json';
 const DYNOS = 'sudo docker ps --quiet --filter label=kith.dyno | sort';
 
 export async function upgrade(lab: Lab): Promise<void> {
-  renameSync(await buildOldDebianPackage(OLD_COMMIT, join(lab.dir, 'old')), join(lab.dir, 'old.deb'));
+  renameSync(await buildOldDebianPackage(PREVIOUS_RELEASE, join(lab.dir, 'old')), join(lab.dir, 'old.deb'));
   const file = await buildNewPackage(lab);
   const hosts = await installOldCluster(lab);
   await furnishOldCluster(hosts);
@@ -59,12 +58,10 @@ async function upgradeUnderTraffic(hosts: Hosts, file: string): Promise<void> {
   const settings = await onEach(SETTINGS);
 
   await attic.sh(`sudo cat /files/${file} >${file}`);
-  const said = await show(attic, `kith upgrade ${file}`);
+  await show(attic, `kith upgrade ${file}`);
   await check('During the upgrade');
 
   const dynos = await onEach(DYNOS);
-  const [, renewal] = /first run `(.+?)` on attic/.exec(said) ?? [];
-  await show(attic, renewal ?? assert.fail('The old command does not say how to get the new one'));
   await runManualSteps(attic, 'installation:');
   await check('While the installations are renewed');
   assert.deepEqual([await onEach(SETTINGS), await onEach(DYNOS)], [settings, dynos]);

@@ -31,7 +31,7 @@ export async function furnish(kith: Kith, source = WRITER_SOURCE): Promise<void>
   for (const app of ['shop', 'notes']) await kith(['ps:wait', '-a', app]);
 }
 
-/** Adds what needs a second host, and what the first version of Kith lacks. */
+/** Adds what needs a second host. */
 export async function addCopyAndSchedules(kith: Kith, host: string): Promise<void> {
   await kith(['volumes:replicate', 'data', '-a', 'notes']);
   await kith(['backups:schedule', 'database', '--peer', host, '-a', 'shop']);
