@@ -25,6 +25,11 @@ export const AUTOSLEEP_FIELDS: { readonly older_peers: readonly never[] } = { ol
 
 // Builds
 
+/** Without it, the next build on 0.24.0 does not tell SvelteKit to read the router's headers. */
+export const SLUG_MARKS = { knowsRouter: true } as const;
+/** Without it, the next build on 0.24.0 ignores EXPOSE, and may use the host's own BuildKit. */
+export const IMAGE_MARKS = { followsDocker: true } as const;
+
 // Releases and projects
 
 // Routers and alarms

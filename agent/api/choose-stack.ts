@@ -88,11 +88,10 @@ export function presetStack({ api: { localPeer } }: ApiRequest): { readonly stac
   return isOwnStack(name) ? { stack: name } : {};
 }
 
-/** The stack of a prebuilt slug. In an upgraded cluster, a slug that names none does not follow its app. */
+/** The stack of a prebuilt slug. One that names none follows its app. */
 export function uploadStack(request: ApiRequest, name: string | null): StackSpec {
-  const [app, view] = [request.app(), request.view()];
-  const preset = view.safeguards.has('newest-stack') ? findStack(app.stack) : undefined;
-  const chosen = name === null ? (preset ?? DEFAULT_STACK) : findStack(name);
+  const app = request.app();
+  const chosen = name === null ? (findStack(app.stack) ?? DEFAULT_STACK) : findStack(name);
   if (chosen === undefined) {
     throw new PlatformError('invalid_params', `Cannot run a slug built for the stack "${name}"`, {
       hint: `Available stacks: ${STACK_NAMES}`,

@@ -95,7 +95,7 @@ cache_for() {
 }
 
 # default_concurrency SCRIPT: lets SCRIPT set WEB_CONCURRENCY in dynos. Heroku's buildpacks write the same file, so the
-# app's last language decides. An app that has been running without this default may keep state in its only process.
+# app's last language decides.
 default_concurrency() {
-  [ -n "${KITH_KEEPS_DEFAULTS:-}" ] || install -D -m 644 "$1" "$BUILD_DIR/.profile.d/WEB_CONCURRENCY.sh"
+  install -D -m 644 "$1" "$BUILD_DIR/.profile.d/WEB_CONCURRENCY.sh"
 }

@@ -17,7 +17,7 @@ export default defineCommand({
     'One host of each architecture builds the stack in Docker, in the background. It needs internet access and 4 GB of disk. Hosts with Docker then move their dynos into containers, one host at a time.',
   examples: ['kith stack:build', 'kith stack:build debian-13'],
   async run({ api, screen, args, flags, world }) {
-    const { moves_to: stack = null } = await api.get('/kith/stacks');
+    const { moves_to: stack } = await api.get('/kith/stacks');
     if (stack !== null) {
       await confirm(
         world,

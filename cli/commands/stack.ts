@@ -20,16 +20,15 @@ export default defineCommand({
       if (screen.isJson) screen.json({ stack, build_stack });
       else {
         screen.line(`⬢ ${name} has the stack ${stack.name}.${next}`);
-        // Older agents lack this path.
-        const hold = await api.get(`/kith/apps/${name}/stack-hold`).catch(() => null);
-        if (hold?.behind?.state === 'held') screen.line(describeAppBehind(hold.behind));
+        const hold = await api.get(`/kith/apps/${name}/stack-hold`);
+        if (hold.behind?.state === 'held') screen.line(describeAppBehind(hold.behind));
       }
       return 0;
     }
     const found = flags.wait ? await awaitStacks(api, screen) : await api.get('/kith/stacks');
     if (screen.isJson) screen.json(found);
     else printStacks(screen, found);
-    return flags.wait && found.hosts?.some(({ state }) => state === 'failed' || state === 'broken') ? 1 : 0;
+    return flags.wait && found.hosts.some(({ state }) => state === 'failed' || state === 'broken') ? 1 : 0;
   },
 });
 
@@ -43,7 +42,7 @@ function printStacks(screen: Screen, found: StacksResource): void {
         arch,
         `${Math.ceil(bytes / 1024 ** 2)} MB`,
         formatAgo(Date.now() - Date.parse(updated_at)),
-        checked_at == null ? 'never' : formatAgo(Date.now() - Date.parse(checked_at)),
+        checked_at === null ? 'never' : formatAgo(Date.now() - Date.parse(checked_at)),
         peers.join(', '),
         blob.slice(0, 12),
       ]),
@@ -52,19 +51,19 @@ function printStacks(screen: Screen, found: StacksResource): void {
   screen.line();
   for (const line of found.stacks.flatMap(describeUpdate)) screen.line(line);
   for (const line of describeAppsBehind(found)) screen.line(line);
-  if (found.stacks.length > 0 && found.updates_weekly === false)
+  if (found.stacks.length > 0 && !found.updates_weekly)
     screen.line('Weekly security fixes are off. To turn them on: kith cluster:set patch-stacks=on');
-  const isPending = found.hosts?.some(({ state }) => state === 'pending') ?? false;
+  const isPending = found.hosts.some(({ state }) => state === 'pending');
   if (isPending) return printRuntimes(screen, found.hosts);
   const { image, present } = found.engine;
   const isUnused = found.default === NEWEST_STACK.name && !found.stacks.some(({ name }) => name === image);
   if (present || !isUnused) screen.line(describeEngine(found.engine));
-  if (found.default !== undefined) screen.line(`New apps get the stack ${found.default}.`);
+  screen.line(`New apps get the stack ${found.default}.`);
   const isNewestOnly =
     found.stacks.length > 0 && found.stacks.every(({ name }) => name === NEWEST_STACK.image);
   if (isNewestOnly && !present && found.default === DEFAULT_STACK.name)
     screen.line(
-      `In an upgraded cluster, or one with apps on ${DEFAULT_STACK.name}, hosts switch to containers only once you import that stack too.`,
+      `In a cluster with apps on ${DEFAULT_STACK.name}, hosts switch to containers only once you import that stack too.`,
     );
   printRuntimes(screen, found.hosts);
 }

@@ -1,7 +1,6 @@
 import type { BlobId, PeerId } from '../../../src/ids.ts';
 import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { FORMAT_WITH_REGISTRY } from '../../../src/ledger/format.ts';
 import { blobsOfTags } from '../../../src/ledger/registry/fold-registry.ts';
 import type { PushedBlob } from '../../../src/ledger/registry/registry-types.ts';
 import { renewBlob } from '../../lib/files/renew-blob.ts';
@@ -34,12 +33,12 @@ export async function fetchBlob(api: Api, id: BlobId): Promise<string> {
   return api.blobs.path(id);
 }
 
-/** Copies this peer's blobs to others, unless enough of them hold one. Older agents would discard them. */
+/** Copies this peer's blobs to others, unless enough of them hold one. */
 export async function replicate(api: Api, ids: readonly BlobId[]): Promise<void> {
   for (const id of ids) {
     const holding = holders(api, id);
     const lacking = others(api)
-      .filter(({ peer, facts }) => !holding.includes(peer) && (facts?.format ?? 1) >= FORMAT_WITH_REGISTRY)
+      .filter(({ peer }) => !holding.includes(peer))
       .map(({ peer }) => peer);
     if (!api.blobs.has(id) || holding.length >= COPIES || lacking.length === 0) continue;
     await api.blobs.replicate(id, lacking, COPIES - holding.length, api.closing);

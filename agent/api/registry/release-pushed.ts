@@ -14,13 +14,11 @@ import {
 } from '../../../src/lib/images/manifest.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { CommandContext } from '../../../src/ledger/command.ts';
-import { FORMAT_WITH_REGISTRY } from '../../../src/ledger/format.ts';
 import { exposedBy } from '../../../src/dynos/containers/image-defaults.ts';
 import { tagKey } from '../../../src/ledger/registry/fold-registry.ts';
 import type { ImageChange } from '../../../src/ledger/registry/registry-types.ts';
 import { blobsOfSlug } from '../../../src/ledger/releases/blobs-of-slug.ts';
 import { imageOf } from '../../../src/ledger/releases/type-images.ts';
-import { olderMembers } from '../../../src/upgraded.ts';
 import type { Api, ApiRequest } from '../api.ts';
 import { fetchBlob, replicate } from './app-blobs.ts';
 import { findImage } from './find-image.ts';
@@ -47,11 +45,7 @@ export async function releasePushed(
   }
   await replicate(api, [...new Set(changes.flatMap(({ to }) => (to === null ? [] : blobsOfSlug(to.image))))]);
   signal.throwIfAborted();
-  const [older] = olderMembers(api.localPeer.peers(), FORMAT_WITH_REGISTRY);
-  return await api.localPeer.command(
-    { type: 'registry.release', app: app.id, changes, olderAgent: older?.name ?? null },
-    context,
-  );
+  return await api.localPeer.command({ type: 'registry.release', app: app.id, changes }, context);
 }
 
 /** Catches typing mistakes before the slow work starts. */

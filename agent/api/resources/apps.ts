@@ -73,7 +73,6 @@ export async function createApp(
   team: string | null,
 ): Promise<Reply<AppResource>> {
   if (name != null) mustNotTakeName(request, name);
-  const isInternal = internal_routing === true && request.view().safeguards.has('strict-builds');
   const app = request.freshId('app') as AppId;
   const fallbackName = freshAppName();
   const ops = await request.command({
@@ -85,13 +84,9 @@ export async function createApp(
     ...firstStack(request, name ?? fallbackName, stack ?? null),
   });
   const made = await createdApp(request, app, ops);
-  if (isInternal) {
+  if (internal_routing === true) {
     const rule = { type: 'routing.set', app: made.id, changes: { allow: 'home,dynos' } } as const;
     await request.api.localPeer.command(rule, { ...request.context, request: null });
-  } else if (internal_routing === true) {
-    request.warn(
-      `"internal_routing" has no effect without the safeguard strict-builds. To keep the app internal: kith routing:set allow=home,dynos -a ${made.name}`,
-    );
   }
   if (space != null) request.warn('"space" has no effect: Kith has no private spaces.');
   await request.keepGiven(made.id, {

@@ -16,7 +16,6 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { parseRepositoryPath } from '../../../src/deploys/builds/layout/paths.ts';
 import { NO_LAYOUT, type Layout } from '../../../src/ledger/apps/layout.ts';
-import { FORMAT_WITH_OUTCOMES } from '../../../src/ledger/format.ts';
 
 export const buildpackRoutes = [
   route(buildpackEndpoints.list, list),
@@ -39,8 +38,6 @@ async function setLayout(
     if (body[name] !== undefined) change[name] = parseRepositoryPath(name, body[name] ?? '') || null;
   if (body.context !== undefined) change.context = body.context;
   if (body.watch !== undefined) change.watch = body.watch.map(parsePattern);
-  if (Object.values(change).some((value) => value !== null && value.length > 0))
-    request.mustHaveUpgraded(FORMAT_WITH_OUTCOMES, 'the settings for monorepos');
   await request.command({ type: 'layout.set', app: request.app().id, change });
   return showLayout(request);
 }

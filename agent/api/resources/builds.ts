@@ -1,7 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { mustBeOpenToAll } from '../../../src/deploys/builds/buildpack-choice.ts';
-import { engineOfOlderUpload } from '../../../src/ledger/addons/older-uploads.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -60,11 +59,7 @@ async function create(
   const named = buildpacks ? sealUrls(buildpacks.map(buildpackNamed), app.buildpacks, seal) : null;
   if (named !== null && request.caller.role !== 'admin') mustBeOpenToAll(named, app.buildpacks);
   const version = source_blob.version ?? null;
-  // An older CLI's scripts would ignore a follower and ICU. The version stays, so that CLI does not deploy again.
-  const engine = engineOfOlderUpload(version);
-  const source = await (engine === null
-    ? readSource(api, source_blob.url, source_blob.checksum ?? null)
-    : api.servers.source(engine));
+  const source = await readSource(api, source_blob.url, source_blob.checksum ?? null);
   const { user } = context;
   return startBuild(request, {
     app: app.id,

@@ -38,9 +38,7 @@ import {
 } from '../../../src/deploys/stack/stack-order.ts';
 import { isRenewalDue, renewerOf } from '../../../src/deploys/stack/plan-renewal.ts';
 import { mustHaveWayBack, stackHoldResource } from '../../../src/peer/patches/stack-hold.ts';
-import { FORMAT_WITH_LAST_WORD, FORMAT_WITH_PATCHES } from '../../../src/ledger/format.ts';
 import { mustBeReal } from '../../../src/ledger/settings/standing.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { replicate } from './slugs.ts';
 
 export const stackRoutes = [
@@ -89,7 +87,6 @@ async function update(
   const { localPeer } = request.api;
   const named = namedStack(asked.stack);
   mustBeReal(localPeer.view(), 'update the stack');
-  mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_PATCHES, 'updates of the stack');
   const images = [...localPeer.view().stacks.values()].filter(({ name }) => name === (named?.image ?? name));
   if (images.length === 0 && named !== undefined && localPeer.view().stacks.size > 0)
     throw new PlatformError('conflict', `Cannot update ${named.name}: the cluster has no image of it`, {
@@ -106,7 +103,6 @@ async function update(
 
 async function setHold(request: ApiRequest, isOn: boolean): Promise<Reply<StackHoldResource>> {
   const app = request.app();
-  request.mustHaveUpgraded(FORMAT_WITH_LAST_WORD, 'holds on a former stack');
   if (isOn) mustHaveWayBack(request.view(), request.peers(), app);
   await request.command({ type: 'stack.hold', app: app.id, isOn });
   return accepted(holdResource(request));

@@ -22,7 +22,6 @@ import type { Reply } from '../reply.ts';
 import { isDistrusted } from '../../../src/ledger/thefts/exposed.ts';
 import { originForSecrets } from '../origin-for-secrets.ts';
 import { route } from '../router.ts';
-import { FORMAT_WITH_SKIP_SETTING } from '../../../src/ledger/format.ts';
 
 export const repositoryRoutes = [
   route(repositoryEndpoints.info, (request) => ok(shown(request, mustBeConnected(request)))),
@@ -86,7 +85,6 @@ async function update(
   body: BodyOf<typeof repositoryEndpoints.update>,
 ): Promise<Reply<RepositoryResource>> {
   mustBeConnected(request);
-  request.mustHaveUpgraded(FORMAT_WITH_SKIP_SETTING, 'settings of repositories');
   await request.command({ type: 'repository.update', app: request.app().id, obeysSkipMarks: body.skip_ci });
   return ok(shown(request, mustBeConnected(request)));
 }

@@ -10,6 +10,8 @@ import { isWithin } from '../../../src/deploys/builds/layout/paths.ts';
 export const TEXT_BYTES_MAX = 1024 * 1024;
 /** Each takes about 4 KB of the agent's memory. Fewer real paths than this fit into `TEXT_BYTES_MAX`. */
 const PATTERNS_MAX = 100_000;
+/** Sets the default of WEB_CONCURRENCY in dynos. */
+export const WORKERS_SCRIPT = '.profile.d/WEB_CONCURRENCY.sh';
 
 /**
  * Reads a text file of an untrusted app. A pipe, folder or symlink counts as missing, because a symlink could point to
@@ -92,11 +94,7 @@ export async function bufferingWish(dir: string): Promise<{ readonly wantsBuffer
   return (await readAppFile(dir, '.kith/buffering')) === null ? {} : { wantsBuffering: true };
 }
 
-export async function routerMark(dir: string): Promise<{ readonly knowsRouter?: true }> {
-  return (await readAppFile(dir, '.profile.d/nodejs-router.sh')) === null ? {} : { knowsRouter: true };
-}
-
 /** Heroku's buildpacks write this file too, so an imported slug gets the mark. */
 export async function defaultsMark(dir: string): Promise<{ readonly hasDefaults?: true }> {
-  return (await readAppFile(dir, '.profile.d/WEB_CONCURRENCY.sh')) === null ? {} : { hasDefaults: true };
+  return (await readAppFile(dir, WORKERS_SCRIPT)) === null ? {} : { hasDefaults: true };
 }

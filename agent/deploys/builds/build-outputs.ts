@@ -57,7 +57,7 @@ export class BuildOutputs {
   }
 }
 
-/** Output stored by older agents may contain buildpack URLs with credentials. */
+/** Stored output may contain buildpack URLs with credentials. */
 async function* withoutUrlSecrets(chunks: AsyncIterable<string>): AsyncIterable<string> {
   const hide = (text: string): string => text.replace(/^.*buildpack.*$/gim, hideUrlSecrets);
   let rest = '';

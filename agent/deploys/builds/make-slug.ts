@@ -4,12 +4,7 @@ import { portOf } from '../../../src/lib/outside/ip-address.ts';
 import type { UrlRules } from '../../../src/lib/outside/url-rules.ts';
 import type { AppJson } from '../../../src/deploys/builds/app-json.ts';
 import { reliesOnAptfile } from '../../../src/deploys/builds/aptfile.ts';
-import {
-  buildsStrictly,
-  isOlderApp,
-  keepsDefaults,
-  webBefore,
-} from '../../../src/deploys/builds/is-older-app.ts';
+import { buildsStrictly, webBefore } from '../../../src/deploys/builds/precedents.ts';
 import { lastBuildpacks } from '../../../src/deploys/builds/buildpack-choice.ts';
 import { checkTypeCount, parseProcfile } from '../../../src/deploys/builds/procfile.ts';
 import {
@@ -26,12 +21,14 @@ import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import { shownUrl } from '../../../src/lib/names/secret-url.ts';
 import { visibleText } from '../../../src/lib/text/visible-text.ts';
 import type { BuildRequest } from '../../../src/interfaces/builds.ts';
-import { bufferingWish, defaultsMark, readAppFile, routerMark } from './app-tree.ts';
+import { bufferingWish, defaultsMark, readAppFile } from './app-tree.ts';
 import type { BuildEngine } from './sandbox/build-engine.ts';
 import { stackOf, type BuildStackParts } from './build-stack.ts';
 import { compileApp } from './compile.ts';
 import { openSource } from './layout/open-source.ts';
 import { mustStayInPlace, placeApp } from './layout/place-app.ts';
+import { keepOneWorker } from './keep-one-worker.ts';
+import { SLUG_MARKS } from '../../../src/previous-release.ts';
 import { planBuild } from './plan-build.ts';
 import { folderVariableOf } from '../../../src/deploys/builds/layout/folder-buildpacks.ts';
 import { imageChoices } from './images/image-choices.ts';
@@ -40,14 +37,11 @@ import type { Layer, LayerStore, LayerParts } from './buildpacks/layer-store.ts'
 import { setMissingConfig, type SetUpPeer } from './set-up-app.ts';
 import { packSlug, slugArch } from './slug-pack.ts';
 import { letScriptsRun } from './unix-scripts.ts';
-import { FORMAT_WITH_BUFFERING } from '../../../src/ledger/format.ts';
-import { haveUpgraded } from '../../../src/upgraded.ts';
 import { mustBePortable } from './variants/must-be-portable.ts';
 import { NoVariant } from '../../../src/deploys/variants/no-variant.ts';
 import { latestSlugs } from '../../../src/ledger/reach.ts';
 import type { Part } from '../lib/image-layers.ts';
 import { firstFew } from '../../../src/lib/text/first-few.ts';
-import { isPresent } from '../../lib/files/is-present.ts';
 
 /** Dependencies shared by all builds on this peer. */
 export type SlugParts = LayerParts &
@@ -130,7 +124,6 @@ export async function makeSlug(
   if (variantOf?.format === 'image') throw new NoVariant('its Dockerfile was not found');
   const stack = await stackOf(parts, app, print, signal, variantOf?.stack);
   const place = await placeApp(root, { layout }, print);
-  const hasOldDefaults = keepsDefaults(parts.localPeer.view(), app, variantOf);
   const web = webBefore(parts.localPeer.view(), app, variantOf);
   const compiled = await compileApp({
     workDir,
@@ -153,15 +146,9 @@ export async function makeSlug(
     env: {
       ...parts.env,
       ...place.env,
-      ...(isOlderApp(parts.localPeer.view(), app) && { KITH_OLDER_APP: '1' }),
-      ...(!haveUpgraded(parts.localPeer.peers(), FORMAT_WITH_BUFFERING) && { KITH_OLDER_ROUTERS: '1' }),
-      ...(keepsScheme(variantOf ? [variantOf] : latestSlugs(app), place.appDir) && {
-        KITH_KEEPS_SCHEME: '1',
-      }),
       ...(latestSlugs(app).some((slug) => 'web' in slug.processTypes) && { KITH_HAS_WEB: '1' }),
       ...(web !== null && { KITH_WEB_BEFORE: visibleText(web.slice(0, COMMAND_CHARS_MAX)) }),
       ...(mountPaths(app, 'web').length > 0 && { KITH_HAS_VOLUME: '1' }),
-      ...(hasOldDefaults && { KITH_KEEPS_DEFAULTS: '1' }),
       ...(slugFields.isStrict && { KITH_STRICT_BUILD: '1' }),
       SOURCE_VERSION: request.version ?? '',
       REQUEST_ID: request.request ?? request.build,
@@ -180,6 +167,7 @@ export async function makeSlug(
     await setMissingConfig(parts.localPeer, app, compiled.configVars, request, print);
   const types = processTypes(await procfileOf(place.appDir), compiled.defaults);
   mustKeepTypes(typesBefore, types.all, skipped);
+  await keepOneWorker(parts.localPeer, { ...job, app }, place.appDir);
   print('-----> Discovering process types');
   for (const line of describeProcessTypes(types, compiled.name)) print(line);
   print('');
@@ -202,18 +190,12 @@ export async function makeSlug(
     ...scheduleOf(appJson, print),
     ...checksIn(appJson, print),
     ...(await bufferingWish(place.appDir)),
-    ...(hasOldDefaults ? {} : await defaultsMark(place.appDir)),
-    ...(await routerMark(place.appDir)),
+    ...(await defaultsMark(place.appDir)),
+    ...SLUG_MARKS,
     ...(fileTimes && { fileTimes }),
     ...(below.length === 0 ? {} : { layers: below }),
   };
   return { ref, buildpacks: compiled.buildpacks, skipsPostdeploy };
-}
-
-/** A Node app that has been running without the router's headers may rely on its framework's guess of the scheme. */
-function keepsScheme(slugs: readonly SlugRef[], appDir: string): boolean {
-  if (!isPresent(join(appDir, 'package.json'))) return false;
-  return slugs.length > 0 && slugs.every((slug) => slug.knowsRouter !== true);
 }
 
 function servedAs({ current, releases, formation }: App): string | null {

@@ -8,7 +8,7 @@ import {
   type ChoiceJob,
 } from '../../../src/deploys/builds/choose-builder.ts';
 import { skipsAppJson, unusedFields } from '../../../src/deploys/builds/heroku-push.ts';
-import { buildsStrictly } from '../../../src/deploys/builds/is-older-app.ts';
+import { buildsStrictly } from '../../../src/deploys/builds/precedents.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Layout } from '../../../src/ledger/apps/layout.ts';
 import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
@@ -49,7 +49,7 @@ export type BuildPlan = {
 export async function planBuild(parts: Parts, job: ChoiceJob, source: Source): Promise<BuildPlan> {
   const { request, print, variantOf } = job;
   const appJson = await appJsonOf(source.appDir, job.app, request.environment ?? null, print);
-  const skips = variantOf ? variantOf.skipsAppJson === true : skipsAppJson(parts.localPeer.view(), job.app);
+  const skips = variantOf ? variantOf.skipsAppJson === true : skipsAppJson(job.app);
   const setsUp = !skips || job.app.setup?.settled === null;
   const app =
     appJson !== null && setsUp && variantOf === undefined
@@ -58,12 +58,7 @@ export async function planBuild(parts: Parts, job: ChoiceJob, source: Source): P
   // A setup has already stored the buildpacks of app.json.
   const listed = listBuildpacks(parts, { ...job, app }, skips ? [] : (appJson?.buildpacks ?? []));
   const imageFiles = ['heroku.yml', 'Dockerfile'].filter((name) => isPresent(join(source.appDir, name)));
-  const wantsImage = prefersImage(
-    parts.localPeer.view(),
-    job,
-    { ...source, appJson, imageFiles },
-    listed.length > 0,
-  );
+  const wantsImage = prefersImage(job, { ...source, appJson, imageFiles }, listed.length > 0);
   const image = wantsImage ? await placeImage(source.root, source.layout, parts.engine, print) : null;
   const yaml = wantsImage ? await readAppFile(source.appDir, 'heroku.yml') : null;
   const idle = yaml === null ? [] : idleInHerokuYaml(yaml, app.recent.slugs.length === 0);

@@ -92,7 +92,7 @@ export async function runBuild(
     let { skipsPostdeploy } = slug;
     const release = await releaseSlug(site, slug.ref, request, print, signal, async () => {
       const app = mustFindApp(site, request.app);
-      if (!('make' in request)) mustKeepWeb(site.localPeer.view(), app, slug.ref);
+      if (!('make' in request)) mustKeepWeb(app, slug.ref);
       await (await import('../../lib/must-keep-mounts.ts')).mustKeepMounts(site, app, slug.ref, signal);
       skipsPostdeploy ||= await mustSpareData(site, { app, slug: slug.ref, print, signal });
     });

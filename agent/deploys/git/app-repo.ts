@@ -55,7 +55,7 @@ export async function refreshRepo(
   if (latest === null) return;
   const heads = (await mustGit(repo, ['for-each-ref', '--format=%(objectname)', ...DEPLOY_REFS])).split('\n');
   if (heads.includes(latest.commit)) return;
-  // Releases up to 0.24.0 may name an annotated tag, which cannot be a branch.
+  // A stored release may name an annotated tag, which cannot be a branch.
   const commit = `${latest.commit}^{commit}`;
   const known = await tryGit(repo, ['rev-parse', '--verify', '--quiet', commit]);
   if (known !== null && heads.includes(known)) return;

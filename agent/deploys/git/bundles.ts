@@ -44,11 +44,11 @@ export async function storeHistory(
   let base: string | null = null;
   for (const id of held.slice(0, basesToKeep(sizes))) {
     const tip = await headerOf(blobs.path(id));
-    // An older agent that releases a slug again leaves out its bases.
+    // A stored slug may lack its bases.
     if (tip === null || tip.base !== base) break;
     // Commits that a forced push removed must leave the chain.
     if (!(await isAncestor(repo, tip.commit, commit, quarantine))) break;
-    // Releases up to 0.24.0 may name an annotated tag. Agents of that time cannot load a bundle that builds on one.
+    // A stored release may name an annotated tag, which cannot be a bundle's base on every peer.
     if ((await tryGit(repo, ['cat-file', '-t', tip.commit], quarantine)) !== 'commit') break;
     bundleBases.push(id);
     base = tip.commit;

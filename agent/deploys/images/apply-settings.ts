@@ -8,17 +8,11 @@ import type { ContainerCommand } from '../../../src/ledger/containers/container-
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { sameUser } from '../../../src/rights.ts';
-import { haveUpgraded } from '../../../src/upgraded.ts';
 import type { Pulled, PullJob } from './pull-image.ts';
 import { STORED_IMAGE_TIMEOUTS } from '../../../src/ledger/traffic/image-timeouts.ts';
-import {
-  FORMAT_WITH_EXTRA_HOSTS,
-  FORMAT_WITH_PRIVILEGES,
-  FORMAT_WITH_WAYS_IN,
-} from '../../../src/ledger/format.ts';
 
 type Parts = {
-  readonly localPeer: Pick<LocalPeer, 'view' | 'command' | 'peers'>;
+  readonly localPeer: Pick<LocalPeer, 'view' | 'command'>;
 };
 
 type Job = Pick<PullJob, 'request' | 'print'>;
@@ -30,18 +24,19 @@ export async function applySettings(parts: Parts, job: Job, { slug, config }: Pu
   const types = Object.keys(slug.processTypes) as ProcessType[];
   // The request id belongs to the release.
   const by = { user: request.user, request: null, act: request.act };
-  const isUnsized = startsUnsized(app, job) && haveUpgraded(parts.localPeer.peers(), FORMAT_WITH_PRIVILEGES);
+  const isUnsized = startsUnsized(app, job);
   for (const type of types) {
     const command = containerFor(app, type, config, job);
     const isDefault = isUnsized && !hasLimitSettings(app.containers.get(type)?.settings ?? {});
     const settings = {
       ...command.settings,
       ...(isDefault && { isSized: false }),
-      ...(getsDockerDefaults(parts, app, type) && { hasDockerDefaults: true }),
+      ...(getsDockerDefaults(app, type) && { hasDockerDefaults: true }),
     };
     await parts.localPeer.command({ ...command, settings }, by);
   }
-  if (types.includes('web' as ProcessType) && getsImageTimeouts(parts, app)) {
+  // Only at the first deploy, so that an existing app keeps its timeouts.
+  if (types.includes('web' as ProcessType) && app.recent.slugs.length === 0) {
     const unset = Object.entries(STORED_IMAGE_TIMEOUTS).filter(([key]) => !app.routing.has(key));
     await parts.localPeer.command(
       { type: 'routing.set', app: app.id, changes: Object.fromEntries(unset) },
@@ -52,24 +47,18 @@ export async function applySettings(parts: Parts, job: Job, { slug, config }: Pu
     await parts.localPeer.command({ type: 'image.updates', app: app.id, updates: request.updates }, by);
 }
 
-/** Imports and Compose projects choose their own sizes. Every version of `compose:up` sends a quantity of 0. */
+/** Imports and Compose projects choose their own sizes. `compose:up` sends a quantity of 0. */
 function startsUnsized(app: App, { request: { size, quantity } }: Job): boolean {
   return app.recent.slugs.length === 0 && app.imported === null && size === undefined && quantity !== 0;
 }
 
 /** An existing or imported app keeps its behaviour. */
-function getsDockerDefaults({ localPeer }: Parts, app: App, type: ProcessType): boolean {
+function getsDockerDefaults(app: App, type: ProcessType): boolean {
   return (
     app.recent.slugs.length === 0 &&
     app.imported === null &&
-    app.containers.get(type)?.settings.hasDockerDefaults === undefined &&
-    haveUpgraded(localPeer.peers(), FORMAT_WITH_EXTRA_HOSTS)
+    app.containers.get(type)?.settings.hasDockerDefaults === undefined
   );
-}
-
-/** Only at the first deploy, so that an existing app keeps its timeouts. */
-function getsImageTimeouts({ localPeer }: Parts, app: App): boolean {
-  return app.recent.slugs.length === 0 && haveUpgraded(localPeer.peers(), FORMAT_WITH_WAYS_IN);
 }
 
 /** Applies the deploy's port and root options, and tells the user about root. */

@@ -11,7 +11,6 @@
  */
 import assert from 'node:assert/strict';
 import { mustRunImage } from '../../../src/api/deploys/image.ts';
-import { FORMAT_WITH_CONTAINERS } from '../../../src/ledger/format.ts';
 import { parseImageName, shortDigest, type ImageName } from '../../../src/lib/names/image-name.ts';
 import { imageArchs } from '../../../src/deploys/images/image-hosts.ts';
 import type { ImageBuild } from '../../../src/interfaces/builds.ts';
@@ -26,7 +25,6 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
 import { tagStatus } from '../../../src/ledger/images/running-image.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { applySettings } from './apply-settings.ts';
 import { saveFirst, type SaveParts } from './save-first.ts';
 import { pullImage, type Pulled } from './pull-image.ts';
@@ -54,8 +52,6 @@ export class AgentImages implements Images, VariantPuller {
   pull(request: PullRequest): ImageBuild {
     const { app, name, user, digest = name.reference } = request;
     const peers = this.#parts.localPeer.peers();
-    const dockerHosts = peers.filter(({ facts }) => facts?.runtime === 'docker');
-    mustHaveUpgraded(dockerHosts, FORMAT_WITH_CONTAINERS, 'the settings of pulled images');
     const archs = imageArchs(this.#parts.localPeer.view(), app, peers, request.arch);
     const remote = this.#open({ ...name, reference: digest }, user);
     let pulled: Pulled | undefined;

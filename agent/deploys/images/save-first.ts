@@ -17,10 +17,8 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { activeBackupSchedules } from '../../../src/ledger/backups/backup-duties.ts';
 import type { BackupRun } from '../../../src/ledger/backups/backup-types.ts';
 import type { CommandOf } from '../../../src/ledger/command.ts';
-import { FORMAT_WITH_WAYS_BACK } from '../../../src/ledger/format.ts';
 import { runningImage } from '../../../src/ledger/images/running-image.ts';
 import { findPoint, POINT_ID_CHARS, runningJob } from '../../../src/ledger/restore-points/points.ts';
-import { haveUpgraded } from '../../../src/upgraded.ts';
 import { inClusterRepositories } from '../../../src/api/updates/snapshot-schedules.ts';
 import { backupChoice, schedulesOf } from '../../../src/ledger/protection/opt-outs.ts';
 import { policyOf } from '../../../src/ledger/protection/policy.ts';
@@ -122,7 +120,6 @@ async function whyNoPoint(
   caches: readonly string[],
 ): Promise<string | null> {
   const view = localPeer.view();
-  if (!haveUpgraded(localPeer.peers(), FORMAT_WITH_WAYS_BACK)) return 'a host runs an older agent';
   const caller = { user, role: roleOf(view, user) };
   if (apps.length > 1 && !isLocalUser(user) && !apps.every((app) => isAllowed(view, caller, 'deploy', app)))
     return `${user} may not deploy every service of the project`;

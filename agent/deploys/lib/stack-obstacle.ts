@@ -1,4 +1,3 @@
-import { peerRef } from '../../../src/api/peer-names.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { isOwnStack, type StackSpec } from '../../../src/stacks.ts';
@@ -8,7 +7,7 @@ import { isOwnStack, type StackSpec } from '../../../src/stacks.ts';
  * @param buildsWait whether builds wait for the ordered stack, which then need not exist yet
  */
 export function stackObstacle(
-  localPeer: Pick<LocalPeer, 'view' | 'peers'>,
+  localPeer: Pick<LocalPeer, 'view'>,
   app: string,
   { name, image }: StackSpec,
   buildsWait: boolean = false,
@@ -16,16 +15,6 @@ export function stackObstacle(
   if (!isOwnStack(name)) return null;
   const cannot = `Cannot build "${app}" on the stack "${name}"`;
   const view = localPeer.view();
-  // An older agent would run the slug on the only stack it knows.
-  const old = localPeer
-    .peers()
-    .find(({ verdict, facts }) => verdict === 'alive' && facts?.stacks === undefined);
-  if (old !== undefined) {
-    const { name: peer } = peerRef(view, old.peer);
-    return new PlatformError('conflict', `${cannot} while "${peer}" runs an older version of Kith`, {
-      hint: 'Upgrade Kith on that host first',
-    });
-  }
   // Builds wait only for the first of several stacks.
   if (buildsWait && view.stackOrder?.stacks.length === 1 && view.stackOrder.stacks[0] === name) return null;
   if (view.stacks.values().some((known) => known.name === image)) return null;

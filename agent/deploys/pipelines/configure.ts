@@ -93,8 +93,7 @@ export async function configure(
   const by = { user: setup.user, request: null };
   await localPeer.command({ type: 'config.patch', app: app.id, config }, by);
   // Heroku's container stack ignores buildpacks. Here they would replace the image.
-  const isImage =
-    (app.stack ?? appJson.stack) === CONTAINER_STACK && localPeer.view().safeguards.has('heroku-push');
+  const isImage = (app.stack ?? appJson.stack) === CONTAINER_STACK;
   const listed = isImage ? [] : appJson.buildpacks;
   // Buildpacks given in the setup request were already checked by the API.
   if (setup.buildpacks === null) mustBeOpenToAll(listed, app.buildpacks);

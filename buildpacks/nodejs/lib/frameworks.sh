@@ -11,7 +11,7 @@ introduce_router() {
       mkdir -p .profile.d
       echo "export $first=\"\${$first-$second}\"" >>.profile.d/nodejs-router.sh
     fi
-  done < <(own_node "$PACK_DIR/lib/plan-router.cjs" "${CONFIG[@]%%=*}")
+  done < <(own_node "$PACK_DIR/lib/plan-router.cjs")
 }
 
 # move_next_caches FROM TO: moves the compilers' caches of each Next.js app, up to two folders deep. fetch-cache stays,

@@ -133,16 +133,7 @@ keeps_all() {
     return 0
   fi
   tools=$(cd "$BUILD_DIR" && own_node "$PACK_DIR/lib/kept-tools.cjs" "$(cat "$PACK_DIR/web" 2>/dev/null)")
-  if [ -n "$tools" ]; then echo "Skipped because the app is started with $tools"; else keeps_as_before; fi
-}
-
-keeps_as_before() {
-  local names
-  [ -n "${KITH_OLDER_APP:-}" ] && ! grep -qsx true "$ENV_DIR/KITH_PRUNE" || return 1
-  names=$(cd "$BUILD_DIR" && own_node "$PACK_DIR/lib/named-packages.cjs" "$(cat "$PACK_DIR/web" 2>/dev/null)")
-  [ -n "$names" ] || return 1
-  echo "Skipped because earlier versions of Kith kept them for $names, so this app may rely on them"
-  echo 'For a smaller slug, set the config var KITH_PRUNE=true'
+  [ -n "$tools" ] && echo "Skipped because the app is started with $tools"
 }
 
 prune_dependencies() {

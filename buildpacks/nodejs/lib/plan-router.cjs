@@ -1,4 +1,4 @@
-// plan-router.cjs [CONFIG_VAR_NAME...]: finds frameworks that reject their own forms behind a router, because they
+// plan-router.cjs: finds frameworks that reject their own forms behind a router, because they
 // do not read the visitor's scheme or hostname from its headers.
 // Prints tab-separated lines: `default NAME VALUE` for a variable that dynos need,
 // and `warn LINE...` for a setting that only the app's author can make.
@@ -34,20 +34,9 @@ function svelteKit(dir) {
     /\badapter\s*:\s*\w+\([^)]*\benvPrefix\s*:\s*['"`]([A-Za-z_]\w*)['"`]/.exec(
       configOf(dir, 'svelte') + configOf(dir, 'vite'),
     ) ?? [];
-  if (!process.env.KITH_KEEPS_SCHEME)
-    return [
-      ['default', `${prefix}PROTOCOL_HEADER`, 'x-forwarded-proto'],
-      ['default', `${prefix}HOST_HEADER`, 'x-forwarded-host'],
-    ];
-  // An older app may rely on SvelteKit's guess, behind a proxy that the router does not trust.
-  const configured = process.argv.slice(2);
-  if (['ORIGIN', 'PROTOCOL_HEADER'].some((name) => configured.includes(prefix + name))) return [];
   return [
-    [
-      'warn',
-      "SvelteKit assumes HTTPS, so it rejects this app's forms over plain HTTP with 403.",
-      `To accept both, set the config var ${prefix}PROTOCOL_HEADER=x-forwarded-proto`,
-    ],
+    ['default', `${prefix}PROTOCOL_HEADER`, 'x-forwarded-proto'],
+    ['default', `${prefix}HOST_HEADER`, 'x-forwarded-host'],
   ];
 }
 

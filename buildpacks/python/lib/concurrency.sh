@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# kith: several-workers
 # gunicorn and uvicorn read WEB_CONCURRENCY. Like Heroku, allow 256 MiB per worker, and two workers per core plus one.
 export DYNO_RAM="${KITH_MEMORY_MIB:-512}"
 if [ -z "${WEB_CONCURRENCY:-}" ]; then

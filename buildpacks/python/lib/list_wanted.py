@@ -22,14 +22,8 @@ def list_file(path, seen):
         print(line)
         if included := INCLUDE.fullmatch(line):
             list_file(os.path.normpath(os.path.join(os.path.dirname(path), included[1])), [*seen, path])
-        elif not OPTION.fullmatch(line) and not is_steady(line):
+        elif not OPTION.fullmatch(line) and not PACKAGE.fullmatch(line):
             sys.exit(1)
-
-
-def is_steady(line):
-    # An older app may rely on getting the newest version with every push.
-    is_pinned = re.fullmatch(r".*==[^*]*", line.partition(";")[0])
-    return PACKAGE.fullmatch(line) and (is_pinned or not os.environ.get("KITH_KEEPS_DEFAULTS"))
 
 
 for step in sys.argv[1].splitlines():

@@ -33,24 +33,6 @@ relocate_venv() {
   "$PYTHON" -EsB "$PACK_DIR/lib/relocate.py" "$BUILD_DIR" "$SITE"
 }
 
-# keep_packages_first: an older app may rely on a package hiding its own gunicorn.py or alembic/. Links such packages
-# into a folder of TARGET that must lead PYTHONPATH, and sets FIRST to its name.
-keep_packages_first() {
-  local folders=() folder path name
-  [ ! -f "$ENV_DIR/PYTHONPATH" ] || IFS=: read -ra folders <"$ENV_DIR/PYTHONPATH" || true
-  for path in "$SITE"/*.py "$SITE"/*/__init__.py; do
-    path=${path%/__init__.py}
-    name=${path##*/}
-    for folder in "${folders[@]:-.}"; do
-      folder=./${folder#/app}
-      [[ -f $folder/${name%.py}.py || -f $folder/${name%.py}/__init__.py ]] || continue
-      FIRST=first
-      mkdir -p "$TARGET/$FIRST"
-      ln -sfT "..${path#"$TARGET"}" "$TARGET/$FIRST/$name"
-    done
-  done
-}
-
 # pip prints the user of a URL, and Poetry can print all of it.
 hide_logins() { sed -uE 's,://[^/[:space:]]*@,://****@,g'; }
 

@@ -47,7 +47,7 @@ export async function afterRestarts(
     return found;
   };
   const outcome = (found: StacksResource): string => {
-    const hosts = (found.hosts ?? []).filter(({ name }) => names.includes(name));
+    const hosts = found.hosts.filter(({ name }) => names.includes(name));
     return isOver(found)
       ? [...new Set(hosts.map(({ runtime }) => runtime))].join(', ')
       : 'continues in the background';
@@ -83,10 +83,10 @@ export function awaitStacks(
     });
     if (found === null) return null;
     answeredAt = performance.now();
-    const isOver = which === 'first' && found.awaited == null;
-    for (const { name, state } of found.hosts ?? [])
+    const isOver = which === 'first' && found.awaited === null;
+    for (const { name, state } of found.hosts)
       pendingAt.set(name, state === 'pending' && !isOver ? answeredAt : -Infinity);
-    const pending = mergeRuntimes(found.hosts ?? []).find(({ state }) => state === 'pending');
+    const pending = mergeRuntimes(found.hosts).find(({ state }) => state === 'pending');
     if (pending === undefined || isOver)
       return pendingAt.values().some((at) => answeredAt - at < SILENCE_MS) ? null : found;
     if (pending.message !== shown) screen.note(pending.message);

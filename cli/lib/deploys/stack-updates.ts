@@ -10,13 +10,13 @@ export function titleOf({ name, arch }: ShownStack): string {
 
 /** Says how the latest search for newer packages went. */
 export function describeUpdate(stack: ShownStack): readonly string[] {
-  if (stack.update == null) return [];
+  if (stack.update === null) return [];
   const { state, host, detail, held } = stack.update;
   const [title, where] = [titleOf(stack), host === null ? '' : ` on "${host}"`];
   if (state === 'pending') return [`Updating ${title}${where}: ${detail}`];
   if (state === 'failed') return [`Could not update ${title}${where}: ${detail}`];
   return [
-    state === 'changed' && stack.changes != null
+    state === 'changed' && stack.changes !== null
       ? `Updated ${title}: ${listOf(stack.changes)}`
       : `Checked ${title}: apt had nothing to install`,
     ...(held !== null && held.count > 0
@@ -30,7 +30,7 @@ function listOf({ count, first }: PackageList): string {
   return first.join(', ').replaceAll('=', ' ') + more;
 }
 
-export function describeAppsBehind({ apps_behind = [] }: StacksResource): readonly string[] {
+export function describeAppsBehind({ apps_behind }: StacksResource): readonly string[] {
   return apps_behind.map(describeAppBehind);
 }
 

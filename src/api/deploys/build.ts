@@ -21,8 +21,7 @@ export type BuildResource = {
   readonly source_blob: {
     readonly url: string | null;
     readonly version: string | null;
-    /** Absent before format 22. */
-    readonly version_description?: string | null;
+    readonly version_description: string | null;
     readonly checksum: string | null;
   };
   /** Kith extension: the first line of the commit's message, once the build has made a release. */

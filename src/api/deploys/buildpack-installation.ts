@@ -13,7 +13,7 @@ export function buildpackInstallations(
   return buildpacks.map((url, ordinal) => ({ ordinal, buildpack: buildpackRef(url) }));
 }
 
-/** Hides secrets in the URL, including those that older agents stored in plain text. */
+/** Hides secrets in the URL, including those that are stored in plain text. */
 export function buildpackRef(text: string): { readonly url: string; readonly name: string } {
   const url = shownUrl(text);
   return { url, name: url.startsWith(REGISTRY_PREFIX) ? url.slice(REGISTRY_PREFIX.length) : url };

@@ -14,8 +14,8 @@ export type ImageResource = {
   readonly app: AppRef;
   readonly image: string;
   readonly digest: string;
-  /** The program's version, or else the tag with a date or digest, as text for people. Older agents omit it. */
-  readonly version?: string;
+  /** The program's version, or else the tag with a date or digest, as text for people. */
+  readonly version: string;
   /** `x64` or `arm64`, as for peers. */
   readonly arch: string;
   readonly size: number;
@@ -25,8 +25,8 @@ export type ImageResource = {
   readonly volumes: readonly string[];
   readonly auto_update: boolean;
   readonly back_up_first: boolean;
-  /** Automatic updates save a restore point. Older agents omit it. */
-  readonly save_point?: boolean;
+  /** Automatic updates save a restore point. */
+  readonly save_point: boolean;
 };
 
 /** An image that was named by its digest is `pinned`. */

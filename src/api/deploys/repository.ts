@@ -37,15 +37,15 @@ export type RepositoryResource = {
   readonly webhook: { readonly url: string; readonly secret: string | null };
   /** `waiting` means that the repository has not been checked yet, or a requested deploy is pending. */
   readonly status: 'waiting' | 'building' | 'deployed' | 'failed' | 'unreachable';
-  /** The outcome of the commit's release. `status` stays `building` while it is pending. Older agents omit it. */
-  readonly outcome?: Outcome | null;
+  /** The outcome of the commit's release. `status` stays `building` while it is pending. */
+  readonly outcome: Outcome | null;
   readonly commit: string | null;
   /** Why the last commit was not deployed, or why the repository is unreachable. */
   readonly reason: string | null;
   /** Why the git host rejected the last commit status, or why review apps cannot be created. Null if both work. */
   readonly status_error: string | null;
-  /** Whether automatic deploys skip commits marked `[skip ci]`. Older agents omit it. */
-  readonly skip_ci?: boolean;
+  /** Whether automatic deploys skip commits marked `[skip ci]`. */
+  readonly skip_ci: boolean;
   /** The branch's latest commit, if it needed no deploy. */
   readonly skipped?: { readonly commit: string; readonly reason: string };
   /** The current release, if a rollback or another deploy has replaced the commit. `status` stays `deployed`. */

@@ -52,29 +52,27 @@ export type StacksResource = {
     readonly blob: string;
     readonly bytes: number;
     readonly updated_at: string;
-    /** When apt last had nothing more to install. Older agents omit these three. */
-    readonly checked_at?: string | null;
+    /** When apt last had nothing more to install. */
+    readonly checked_at: string | null;
     /** What the update that made this image installed. */
-    readonly changes?: PackageList | null;
-    readonly update?: StackUpdate | null;
+    readonly changes: PackageList | null;
+    readonly update: StackUpdate | null;
     /** Names of the live peers that have a copy. */
     readonly peers: readonly string[];
   }[];
-  /** The stack of new apps, and the stacks that every host can run. Older agents omit both. */
-  readonly default?: string;
-  readonly on_all_hosts?: readonly string[];
-  /** Older agents omit these three. */
-  readonly hosts?: readonly HostRuntime[];
+  /** The stack of new apps, and the stacks that every host can run. */
+  readonly default: string;
+  readonly on_all_hosts: readonly string[];
+  readonly hosts: readonly HostRuntime[];
   /** The cluster has no image and no deployed app, and gives new apps the newest stack. */
-  readonly is_new?: boolean;
+  readonly is_new: boolean;
   /** The stack to which an order would move apps that run as processes. */
-  readonly moves_to?: string | null;
-  /** The progress of the first stack, while new database servers wait for it. Older agents omit it. */
-  readonly awaited?: string | null;
-  /** Whether the safeguard `patch-stacks` is on. Older agents omit it. */
-  readonly updates_weekly?: boolean;
-  /** Older agents omit it. */
-  readonly apps_behind?: readonly AppBehind[];
+  readonly moves_to: string | null;
+  /** The progress of the first stack, while new database servers wait for it. */
+  readonly awaited: string | null;
+  /** Whether the setting `patch-stacks` is on. */
+  readonly updates_weekly: boolean;
+  readonly apps_behind: readonly AppBehind[];
   readonly engine: {
     readonly answers: boolean;
     readonly image: string;

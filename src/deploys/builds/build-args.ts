@@ -2,9 +2,6 @@
  * A Dockerfile's ARG can get the config var of its name. Viewers read a build's output, and an image is promoted, exported
  * and sent to sites. Neither group may be able to read the config, so the output and the image's history get no values.
  */
-import type { AppId } from '../../ids.ts';
-import { latestSlugs } from '../../ledger/reach.ts';
-import type { View } from '../../ledger/view.ts';
 import type { Dockerfile } from './dockerfile.ts';
 
 /** The config var that lists the config vars to pass. Without it, a strict build passes all, and another build none. */
@@ -58,19 +55,6 @@ export function configArgs(
       ` !     To pass them to the next build: kith config:set ${ARGS_SETTING}=${open.join(',')} -a APP`,
     );
   return { args: Object.fromEntries(passed.map((name) => [name, config.get(name) ?? ''])), lines };
-}
-
-/** Whether the app's build must keep away from other apps' images, because they may hold config vars. */
-export function guardsImages({ apps, safeguards }: Pick<View, 'apps' | 'safeguards'>, app: AppId): boolean {
-  return (
-    safeguards.has('strict-builds') ||
-    apps.values().some(
-      (each) =>
-        // An unset var keeps its key, and the image that it has filled may still exist.
-        (each.id !== app && each.config.has(ARGS_SETTING)) ||
-        latestSlugs(each).some((slug) => slug.isStrict === true),
-    )
-  );
 }
 
 /** Returns a function that replaces each value in a text with `$NAME`. */

@@ -55,7 +55,7 @@ const REGISTERED =
 /** The registry's download URL. Apps from Heroku may also refer to bundled buildpacks this way. */
 const REGISTRY = 'https://buildpack-registry.s3.amazonaws.com/buildpacks/';
 
-/** Bundled, but not a language. Older agents know this name too, and download Heroku's. */
+/** Bundled, but not a language. */
 export const APT_BUILDPACK = 'heroku-community/apt';
 const APT =
   /^(?:(?:urn:buildpack:)?(?:heroku-community\/|heroku\/|kith\/)?apt|https:\/\/github\.com\/heroku\/heroku-buildpack-apt(?:\.git)?)$/;

@@ -5,7 +5,6 @@ import type { LocalPeer } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Layout } from '../../ledger/apps/layout.ts';
 import type { SlugRef } from '../../ledger/releases/release-types.ts';
-import type { View } from '../../ledger/view.ts';
 import { atInternalHost } from '../../lib/names/internal-host.ts';
 import { BUILDPACK_SECRET_KEY, openUrl } from '../../lib/names/secret-url.ts';
 import { visibleText } from '../../lib/text/visible-text.ts';
@@ -74,14 +73,12 @@ export function preferBundled(listed: readonly string[], { app, print }: ChoiceJ
 
 /** Whether to build an image, if the source describes one. */
 export function prefersImage(
-  { safeguards }: Pick<View, 'safeguards'>,
   { app, variantOf, print }: ChoiceJob,
   { layout, appJson, hasProcfile, imageFiles }: Source,
   hasBuildpacks: boolean,
 ): boolean {
   if (variantOf !== undefined) return variantOf.format === 'image';
   if (layout?.dockerfile != null) return true;
-  if (!safeguards.has('heroku-push')) return !hasBuildpacks;
   const reason = hasBuildpacks ? 'the app has buildpacks set' : whyBuildpacks(app, appJson, hasProcfile);
   if (reason === null) return true;
   if (imageFiles.length === 0) return false;

@@ -1,20 +1,19 @@
 /*
  * A push to Heroku reads neither app.json nor, unless the stack is `container`, a Dockerfile or heroku.yml. Authors keep
- * these files for demonstrations and other tools. With the safeguard `heroku-push`, Kith leaves them unused too.
+ * these files for demonstrations and other tools. Kith leaves them unused too.
  */
 import { serviceForHeroku } from '../../lib/databases/heroku-names.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { latestSlugs } from '../../ledger/reach.ts';
 import { pushedFormation } from '../../ledger/apps/decide-formation.ts';
-import type { View } from '../../ledger/view.ts';
 import { CONTAINER_STACK, DEFAULT_STACK } from '../../stacks.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
 import type { AddonWish, AppJson } from './app-json.ts';
 import { postdeployByHand } from './postdeploy.ts';
 
-/** Whether the app's builds leave Heroku's fields of app.json to setups. An older or imported app may rely on them. */
-export function skipsAppJson({ safeguards }: Pick<View, 'safeguards'>, app: App): boolean {
-  if (!safeguards.has('heroku-push') || app.imported !== null) return false;
+/** Whether the app's builds leave Heroku's fields of app.json to setups. An import, or an app whose slugs lack the mark, may rely on them. */
+export function skipsAppJson(app: App): boolean {
+  if (app.imported !== null) return false;
   const slugs = latestSlugs(app);
   return slugs.length === 0 || slugs.some((slug) => slug.skipsAppJson === true);
 }
@@ -26,10 +25,10 @@ export function whyBuildpacks(
   hasProcfile: boolean,
 ): string | null {
   const [last] = latestSlugs(app);
-  // Older agents leave no mark, but only the newest stack is ever preset.
+  // A stored choice may lack the mark, but only the newest stack is ever preset.
   const hasChosen = app.hasNamedStack === true || app.stack === DEFAULT_STACK.name;
   if (app.stack === CONTAINER_STACK) return null;
-  // Before the safeguard, the stack did not keep an app from its Dockerfile.
+  // An image without the mark was built whatever the app's stack.
   if (last?.format === 'image' && !(hasChosen && last.skipsAppJson === true)) return null;
   // An import has arranged the files and buildpacks to repeat the origin's choice.
   if (app.imported !== null && last === undefined) return null;

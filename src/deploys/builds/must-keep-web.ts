@@ -4,12 +4,11 @@ import { currentRelease } from '../../ledger/releases/current-release.ts';
 import { servesWeb } from '../../ledger/outcomes/must-answer.ts';
 import { standingOf } from '../../ledger/outcomes/standing.ts';
 import type { SlugRef } from '../../ledger/releases/release-types.ts';
-import type { View } from '../../ledger/view.ts';
 
 /** A typo in a Procfile would stop all web dynos, and no dyno would fail for it. A Compose file names its types itself. */
-export function mustKeepWeb({ safeguards }: View, app: App, { processTypes }: SlugRef): void {
+export function mustKeepWeb(app: App, { processTypes }: SlugRef): void {
   const release = currentRelease(app);
-  if (!safeguards.has('strict-deploys') || app.group !== null || Object.hasOwn(processTypes, 'web')) return;
+  if (app.group !== null || Object.hasOwn(processTypes, 'web')) return;
   if (release === undefined || !servesWeb(app, release)) return;
   if (standingOf(release) !== 'proven' && release.fallback === undefined) return;
   throw new PlatformError(

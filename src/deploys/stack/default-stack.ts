@@ -11,7 +11,7 @@ import {
   type StackSpec,
 } from '../../stacks.ts';
 
-type Cluster = Pick<View, 'stacks' | 'safeguards'>;
+type Cluster = Pick<View, 'stacks'>;
 type Host = { readonly facts: Pick<PeerFacts, 'arch' | 'stacks'> | null };
 
 export function hasImage({ stacks }: Pick<View, 'stacks'>, arch: string, stack: StackSpec): boolean {
@@ -33,8 +33,7 @@ export function runsEverywhere(view: Cluster, peers: readonly Host[], stack: Sta
 
 /** The stack of a new app that names none. */
 export function defaultStack(view: Cluster, peers: readonly Host[]): StackSpec {
-  if (!view.safeguards.has('newest-stack') || !runsEverywhere(view, peers, NEWEST_STACK))
-    return DEFAULT_STACK;
+  if (!runsEverywhere(view, peers, NEWEST_STACK)) return DEFAULT_STACK;
   const archs = new Set(peers.flatMap(({ facts }) => facts?.arch ?? []));
   // A slug that includes its stack cannot fail over to another architecture.
   return archs.size === 1 || archs.values().some((arch) => hasOnlyNewest(view, arch))

@@ -27,7 +27,6 @@ export function hostRuntimes(view: View, peers: readonly OrderPeer[]): readonly 
   return liveHosts(peers).map((host) => hostRuntime(view, peers, host));
 }
 
-/** Leaves out older agents, which give no reason. */
 function liveHosts(peers: readonly OrderPeer[]): readonly OrderHost[] {
   return peers
     .flatMap(({ verdict, facts }) => (verdict === 'alive' && facts?.docker !== undefined ? facts : []))

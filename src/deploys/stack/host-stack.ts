@@ -19,9 +19,7 @@ export function hostStack(view: View, { arch, present, usesDocker }: StackHost):
   if (usesDocker && present.includes(NEWEST_STACK))
     return hasImage(view, arch, DEFAULT_STACK) && needsDefault(view) ? DEFAULT_STACK : NEWEST_STACK;
   if (!hasOnlyNewest(view, arch)) return DEFAULT_STACK;
-  return usesDocker || (view.safeguards.has('newest-stack') && !needsDefault(view))
-    ? NEWEST_STACK
-    : DEFAULT_STACK;
+  return usesDocker || !needsDefault(view) ? NEWEST_STACK : DEFAULT_STACK;
 }
 
 export function needsDefault({ apps }: View): boolean {

@@ -9,10 +9,8 @@
  * 4. The finished stack takes over the helper image's name, so nothing restarts.
  * 5. If no stack will come and no app is an image, the host returns to processes, where it can build.
  */
-import { FORMAT_WITH_HELPER_IMAGE } from '../../ledger/format.ts';
 import type { View } from '../../ledger/view.ts';
 import { NEWEST_STACK, STACKS } from '../../stacks.ts';
-import { haveUpgraded } from '../../upgraded.ts';
 import { hasImage } from './default-stack.ts';
 import { hostStack, type StackHost } from './host-stack.ts';
 import {
@@ -35,7 +33,7 @@ export function planHelpers(view: View, peers: readonly OrderPeer[], host: Order
   const isUseful = (): boolean => expectsStack(view, peers, host.arch) || hasImageApps(view);
   if (runsOnlyImages(host)) return isUseful() ? 'stay' : 'leave';
   if (runsContainers(host) || !canUseDocker(host) || !allowsHelpers(view)) return 'none';
-  return haveUpgraded(peers, FORMAT_WITH_HELPER_IMAGE) && isUseful() ? 'enter' : 'none';
+  return isUseful() ? 'enter' : 'none';
 }
 
 /** Whether a starting agent uses its helper image. After `enter`, it must find that or a stack, or it would restart for ever. */

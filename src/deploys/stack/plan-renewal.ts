@@ -1,7 +1,7 @@
 /*
  * How a stack gets Debian's fixes:
  *
- * 1. A check is due each week with the safeguard `patch-stacks`, and at once after `kith stack:update`.
+ * 1. A check is due each week with the setting `patch-stacks`, and at once after `kith stack:update`.
  * 2. One host runs `scripts/stack --renew` in the current image (agent/boot/stacks/renew-stack.ts).
  * 3. It records the outcome with `stack.check`, and a changed image with `stack.set`. After a failure, the next host tries.
  *
@@ -20,7 +20,6 @@ import {
   type OrderHost,
   type OrderPeer,
 } from './stack-order.ts';
-import { FORMAT_WITH_PATCHES } from '../../ledger/format.ts';
 import { HOUR_MS, WEEK_MS } from '../../durations.ts';
 
 /** After failures in a row. An offline cluster then tries once a week. */
@@ -76,7 +75,5 @@ export function attemptOf({ blob, check }: Stack): string {
 }
 
 function renewers(peers: readonly OrderPeer[], { arch }: Stack): readonly OrderHost[] {
-  return ableHosts(peers, archOfKey(arch)).filter(
-    (host) => hasStack(host) && (host.format ?? 0) >= FORMAT_WITH_PATCHES,
-  );
+  return ableHosts(peers, archOfKey(arch)).filter(hasStack);
 }

@@ -5,7 +5,7 @@ export type HostRuntime = {
   /** `pending`: a stack is on its way. `unused`: Docker lacks only a stack. `broken`: it cannot run dynos. */
   readonly state: 'settled' | 'pending' | 'failed' | 'unused' | 'broken';
   readonly message: string;
-  /** The message without its subject, if several hosts can share it. Older agents leave it out. */
+  /** The message without its subject, if several hosts can share it. */
   readonly predicate?: string;
   /** The part of the message that says how far the stack is. */
   readonly progress?: string;

@@ -15,13 +15,13 @@ import { needsDefault } from './host-stack.ts';
 
 export type OrderHost = Pick<
   PeerFacts,
-  'peer' | 'name' | 'arch' | 'runtime' | 'runtimeDown' | 'capacity' | 'docker' | 'format'
+  'peer' | 'name' | 'arch' | 'runtime' | 'runtimeDown' | 'capacity' | 'docker'
 >;
 export type OrderPeer = { readonly verdict: Verdict; readonly facts: OrderHost | null };
 
 /**
  * The `runtimeDown` of a host whose settings require Docker, until it has a stack.
- * Agents of all versions compare this value, so it is part of the protocol and must not be reworded.
+ * Other agents compare this value, so it is part of the protocol and must not be reworded.
  */
 export const NO_STACK = 'Docker has no stack image yet';
 export const IMPORTING_STACK = 'Docker is importing the stack image';
@@ -44,7 +44,7 @@ export function hasStack(host: OrderHost): boolean {
 
 /** The stack that lets hosts switch from processes to containers; see `hostStack`. */
 export function neededStack(view: View): StackSpec {
-  return view.safeguards.has('newest-stack') && !needsDefault(view) ? NEWEST_STACK : DEFAULT_STACK;
+  return needsDefault(view) ? DEFAULT_STACK : NEWEST_STACK;
 }
 
 /** False if apps were deployed as processes after the order, and need a stack that it lacks. */

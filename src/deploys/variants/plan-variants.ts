@@ -15,7 +15,6 @@ import type { PeerFacts } from '../../facts.ts';
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { FORMAT_WITH_VARIANTS } from '../../ledger/format.ts';
 import { currentRelease } from '../../ledger/releases/current-release.ts';
 import { dueReleases } from '../../ledger/releases/release-status.ts';
 import type { Release, SlugRef } from '../../ledger/releases/release-types.ts';
@@ -25,7 +24,6 @@ import type { View } from '../../ledger/view.ts';
 import { dataDiskTrouble } from '../../lib/limits/disk-need.ts';
 import { hasImage, hasOnlyNewest } from '../stack/default-stack.ts';
 import { DEFAULT_STACK, findStack, isOwnStack, runsStack } from '../../stacks.ts';
-import { olderMembers } from '../../upgraded.ts';
 import { ONE_ARCHITECTURE } from '../../lib/settings/one-architecture.ts';
 import { runsOnlyImages } from '../stack/stack-order.ts';
 import { retriedRelease } from '../../ledger/outcomes/fallback.ts';
@@ -126,14 +124,6 @@ function stateOf(
   const [made, why] = [last?.number ?? 0, last?.failure?.reason ?? INTERRUPTED];
   if (last?.failure?.isFinal === true) return { tag: 'impossible', why };
   if (made >= PAUSES_MS.length) return { tag: 'failed', why };
-  // An older agent would take a dyno that runs a variant for misplaced, and start it again elsewhere.
-  const [older] = olderMembers(peers, FORMAT_WITH_VARIANTS);
-  if (older !== undefined)
-    return {
-      tag: 'waiting',
-      why: `"${older.name}" runs an older agent`,
-      hint: 'Upgrade that host: see `kith help upgrade`',
-    };
   const obstacles = hosts.map((host) => obstacleAt(view, host, slug));
   const able = hosts.filter((_, at) => obstacles[at] === null);
   const next = able[made % able.length];

@@ -1,12 +1,6 @@
 import type { AppId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
-import {
-  FORMAT_WITH_PRIVILEGES,
-  FORMAT_WITH_PULLS,
-  FORMAT_WITH_WAYS_BACK,
-  FORMAT_WITH_FALLBACKS,
-} from '../format.ts';
 import type { View } from '../view.ts';
 import { fromValues } from '../../lib/collections/from-values.ts';
 import { errorsOfTrial, isOnTrial, isRestoring, isUpdateHeld } from './image-trial.ts';
@@ -15,13 +9,9 @@ const dutiesOfApps = fromValues((app: App): readonly Duty[] => {
   const { id, destroyed, imageUpdates, imageTrial } = app;
   const duties: Duty[] = [];
   if (!destroyed && imageUpdates?.isAutomatic === true)
-    duties.push({ kind: 'image', key: `image/${id}/${imageUpdates.op}`, format: FORMAT_WITH_PULLS });
-  const hasErrors = errorsOfTrial(app) !== null;
-  const format =
-    hasErrors || imageTrial?.point !== undefined ? FORMAT_WITH_WAYS_BACK : FORMAT_WITH_PRIVILEGES;
-  const key = `trial/${id}/${imageTrial?.request}`;
-  if (isUpdateHeld(app)) duties.push({ kind: 'trial', key, format: FORMAT_WITH_FALLBACKS });
-  else if (hasErrors || isOnTrial(app) || isRestoring(app)) duties.push({ kind: 'trial', key, format });
+    duties.push({ kind: 'image', key: `image/${id}/${imageUpdates.op}` });
+  if (isUpdateHeld(app) || errorsOfTrial(app) !== null || isOnTrial(app) || isRestoring(app))
+    duties.push({ kind: 'trial', key: `trial/${id}/${imageTrial?.request}` });
   return duties;
 });
 

@@ -36,7 +36,6 @@ export function releaseImages(
   if (main === null) return [];
   const slug = combine(main, types, base);
   if (base !== null && slugKey(slug) === slugKey(base) && !isBehind(app)) return [];
-  if (slug.arch === PER_TYPE_ARCH && command.olderAgent !== null) throw tooOld(command.olderAgent);
   return deploy(
     fold,
     { type: 'release.deploy', app: app.id, slug, description: describe(command.changes) },
@@ -103,15 +102,5 @@ function noImage(app: string, type: string): PlatformError {
     'process_type',
     `"${app}" has no process type "${type}" that runs an image`,
     'List the process types with `kith ps:scale -a APP`',
-  );
-}
-
-function tooOld(peer: string): PlatformError {
-  return new PlatformError(
-    'conflict',
-    `"${peer}" runs an older agent, which supports only one image per app`,
-    {
-      hint: 'Upgrade Kith on that host',
-    },
   );
 }

@@ -46,8 +46,6 @@ export type RegistryCommand =
       readonly type: 'registry.release';
       readonly app: AppId;
       readonly changes: readonly ImageChange[];
-      /** The name of a member whose agent can run only one image per app. */
-      readonly olderAgent: string | null;
     };
 
 export const DEFAULT_TAG = 'latest';

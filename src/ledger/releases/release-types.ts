@@ -27,9 +27,9 @@ export type SlugRef = {
   readonly format?: 'image';
   /** The TCP ports that the image exposes. */
   readonly exposed?: readonly number[];
-  /** Built from a Dockerfile with Docker's defaults, which later builds keep. See `dockerfile-habits.ts`. */
+  /** Unread. See `IMAGE_MARKS`. */
   readonly followsDocker?: true;
-  /** It follows Docker and has no heroku.yml, so its dynos start and restart as in Docker. */
+  /** It was built from a Dockerfile without heroku.yml, so its dynos start and restart as in Docker. */
   readonly isForDocker?: true;
   /** The exposed port of a built image on which `web` listens, unless the user sets another. */
   readonly webPort?: number;
@@ -41,15 +41,15 @@ export type SlugRef = {
   readonly imageChecks?: Readonly<Record<string, HealthCheck>>;
   /** A buildpack has made `on` the default of the routing rule `buffering`. */
   readonly wantsBuffering?: true;
-  /** A buildpack has told the framework to read the router's headers, so later builds may do so too. */
+  /** Unread. See `SLUG_MARKS`. */
   readonly knowsRouter?: true;
   /** Absent in images that Kith did not build, in database servers, and before format 18. */
   readonly fileTimes?: FileTimes;
-  /** A buildpack has set Heroku's defaults, such as WEB_CONCURRENCY, so later builds may do so too. */
+  /** A buildpack has set Heroku's defaults, such as WEB_CONCURRENCY. See `keepOneWorker`. */
   readonly hasDefaults?: true;
   /** The build left Heroku's fields of app.json to setups, so later builds may do so too. */
   readonly skipsAppJson?: true;
-  /** The build followed the safeguard `strict-builds`, so later builds do so too. */
+  /** The build was strict, so later builds are too. */
   readonly isStrict?: true;
   /** The `cron` entries of app.json. */
   readonly jobs?: readonly JobSpec[];

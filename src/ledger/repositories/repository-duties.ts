@@ -1,7 +1,6 @@
 import type { AppId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
-import { FORMAT_WITH_REPOSITORIES } from '../format.ts';
 import type { View } from '../view.ts';
 import type { Repository } from './repository-types.ts';
 import { fromValues } from '../../lib/collections/from-values.ts';
@@ -11,14 +10,7 @@ const KEY = 'repository/';
 const dutiesOfApps = fromValues(({ id, destroyed, repository }: App): readonly Duty[] =>
   destroyed || repository === null
     ? []
-    : [
-        {
-          kind: 'repository',
-          key: `${KEY}${id}/${repository.repository}`,
-          format: FORMAT_WITH_REPOSITORIES,
-          needsDisk: true,
-        },
-      ],
+    : [{ kind: 'repository', key: `${KEY}${id}/${repository.repository}`, needsDisk: true }],
 );
 
 /** One duty per connected repository. Reconnecting creates a new duty. */

@@ -64,7 +64,7 @@ export function startOf(state: PeerState, wanted: WantedSlot, isPlanned: boolean
   if (root !== choice.current.id || (choice.former === undefined && choice.footing.proven !== undefined))
     return { slot: rooted, trial: undefined };
   const old = servingBeside(state, slot);
-  // An older agent did not record its dynos' image, so the old dyno may be the only way back.
+  // An adopted dyno may not name its image, and is then the only way back.
   if (choice.former === undefined && (old === undefined || old.slot.root !== undefined))
     return { slot: rooted, trial: undefined };
   return {
@@ -145,7 +145,7 @@ export function awaitsFollower(state: PeerState, app: App, slot: WantedSlot): bo
   });
 }
 
-/** Fills in the image of a dyno that an older agent started, and ends a trial that is over. */
+/** Fills in the image of a dyno whose record lacks it, and ends a trial that is over. */
 export function withRoot(
   host: Host,
   found: AdoptedDyno,

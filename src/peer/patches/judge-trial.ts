@@ -88,7 +88,7 @@ function blame(work: PatchWork, app: App, choice: StackChoice, life: DynoLife, t
   const isWanted = knownSlots(work.state.fold.view, app).some(
     ({ generation }) => generation === life.slot.generation,
   );
-  if (failure === undefined || former === undefined || wanted.id !== image || !isWanted || !work.hasUpgraded)
+  if (failure === undefined || former === undefined || wanted.id !== image || !isWanted)
     return tell(work, life, { tag: 'trial', trial: null });
   if (trial.isExcused === true) return tell(work, life, { tag: 'trial', trial: null });
   // It starts slowly on both images. The next attempt allows for that.

@@ -68,8 +68,6 @@ export type PatchWork = {
   readonly peers: readonly PeerStatus[];
   readonly now: Now;
   readonly steadyMs: number;
-  /** All members know footings. */
-  readonly hasUpgraded: boolean;
   readonly replies: readonly PatchReply[];
   readonly before: PatchMemory;
   readonly next: { -readonly [Key in keyof PatchMemory]: Writable<PatchMemory[Key]> };
@@ -106,5 +104,5 @@ export function record(
   { key, footing: from }: StackChoice,
   footing: Footing,
 ): void {
-  if (work.hasUpgraded) work.effects.push({ type: 'stack.footing', app, key, from, footing });
+  work.effects.push({ type: 'stack.footing', app, key, from, footing });
 }

@@ -1,6 +1,6 @@
 /*
  * Brings this host's dynos onto the cluster's current stack image. The image is not part of a generation, so placement
- * and older agents see only dynos that cycle.
+ * sees only dynos that cycle.
  *
  * 1. The host prepares the image, and cycles one outdated dyno at a time. A dyno that has to stop first waits for its
  *    hour (`when-to-stop.ts`), and a primary for its follower.
@@ -21,12 +21,10 @@ import { isClockSet } from '../../dynos/schedule/schedule.ts';
 import type { DynoFact } from '../../facts.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { choicesOf, isEnforced, moveOf, type StackChoice } from '../../ledger/cluster/stack-image.ts';
-import { FORMAT_WITH_LAST_WORD, FORMAT_WITH_PATCHES } from '../../ledger/format.ts';
 import { replicatedFor } from '../../ledger/volumes/roles.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
 import { CRASHES_FINAL } from '../../outcomes/limits.ts';
 import type { Now, Step } from '../../step.ts';
-import { haveUpgraded } from '../../upgraded.ts';
 import { mayCycle } from '../dynos/cycling-part.ts';
 import { whyOutdated } from '../dynos/outdated-part.ts';
 import { dynoFacts } from '../facts/dyno-facts.ts';
@@ -79,12 +77,11 @@ export function stepPatches(
     before,
     replies,
     steadyMs: Math.max(steadyMs, STEADY_MS_MIN),
-    hasUpgraded: haveUpgraded(peers, FORMAT_WITH_PATCHES),
     next: { spans: new Map(), asked: new Map(), attempts, isBusy: false },
     effects: [],
   };
   for (const life of state.dynos.values()) if (life.trial !== undefined) judgeTrial(work, life, life.trial);
-  if (work.hasUpgraded && mayCycle(work) && whyOutdated(state) === null) {
+  if (mayCycle(work) && whyOutdated(state) === null) {
     const { view } = state.fold;
     for (const app of view.apps.values())
       for (const choice of choicesOf(view, app)) if (!choice.isSettled) settle(work, app, choice);
@@ -113,10 +110,10 @@ function settle(work: PatchWork, app: App, choice: StackChoice): void {
       ? { proven: current, ...(former && { earlier: former.id }) }
       : { proven: wanted, held: hold };
   const move =
-    former !== undefined && hold === undefined && haveUpgraded(peers, FORMAT_WITH_LAST_WORD)
+    former !== undefined && hold === undefined
       ? (moveOf(choice) ?? { from: former, to: current.id, at: now.wall })
       : undefined;
-  // A dyno from an older agent may wait for its hour without naming an image.
+  // An adopted dyno may wait for its hour without naming an image.
   if (footing.waitsSince !== undefined && former === undefined && all.some(({ root }) => root === undefined))
     return;
   if (isComplete && rooted.length > 0 && rooted.every(isDone)) {

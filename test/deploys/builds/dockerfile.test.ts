@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { configArgs, hideArgs } from '../../../src/deploys/builds/build-args.ts';
 import { namesIn, parseDockerfile, UNKNOWN } from '../../../src/deploys/builds/dockerfile.ts';
-import { followsDocker } from '../../../src/deploys/builds/dockerfile-habits.ts';
+import { followsDocker } from '../../../src/deploys/builds/builder-wish.ts';
 import { defaultPortOf, webPortOf } from '../../../src/dynos/containers/image-defaults.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 

@@ -169,7 +169,7 @@ export class BuildpackStore {
 async function isUsable(kept: string): Promise<boolean> {
   const root = await packRoot(kept);
   if (root === null) return false;
-  // Older agents recorded no checksum, and their copy may be the last one.
+  // A stored copy may lack its checksum, and be the last one.
   return isPresent(sumPath(kept)) ? matchesSum(kept) : (await stat(join(root, 'bin', 'compile'))).size > 0;
 }
 

@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import type { ImageInspectInfo } from 'dockerode';
 import { PlatformError } from '../../../../src/errors.ts';
-import { BUILDER_SETTING } from '../../../../src/deploys/builds/dockerfile-habits.ts';
+import { BUILDER_SETTING } from '../../../../src/deploys/builds/builder-wish.ts';
 import type { DockerfileNeeds } from '../../../../src/deploys/builds/dockerfile-needs.ts';
 import type { AppId } from '../../../../src/ids.ts';
 import { followAnswer } from '../../../lib/docker/docker.ts';
@@ -61,7 +61,7 @@ export async function buildImage(job: ImageJob): Promise<BuiltImage> {
     const what = { t: name, dockerfile: plan.dockerfile, buildargs, ...(job.isAfresh && { nocache: true }) };
     const apart = { ...what.buildargs, BUILDKIT_CACHE_MOUNT_NS: job.mountNamespace };
     // To a confined Engine, the host is its container.
-    const network = tag === 'confined' && { networkmode: 'host' };
+    const network = { networkmode: 'host' };
     const answer = await (tag === 'classic'
       ? docker.buildImage(context, { ...what, ...classicBuilder(engine), abortSignal: signal })
       : buildByBuildKit(docker, context, { ...what, ...network, buildargs: apart }, signal));
@@ -121,7 +121,7 @@ async function hintOn(
 ): Promise<string | null> {
   const other = (name: string): string =>
     `To try Docker's other builder: kith config:set ${BUILDER_SETTING}=${name} -a APP`;
-  if (tag !== 'unconfined' && /code: 137|cannot allocate memory/.test(reason))
+  if (/code: 137|cannot allocate memory/.test(reason))
     return `The step was killed. A build on this host may use ${memoryMiB} MiB of memory, if that much is free`;
   // The classic builder leaves variables such as TARGETARCH empty, which can fail any step.
   const lacksBuildKit = tag === 'classic' && isFallback !== true && needs.buildKit !== null;
@@ -135,16 +135,11 @@ async function hintOn(
   if (isFallback === true) return null;
   if (tag === 'classic')
     return lacksBuildKit || reason.includes('requires BuildKit') ? other('buildkit') : null;
-  const engine = async (): Promise<string> => `Docker Engine ${(await docker.version()).Version}`;
-  // An Engine in another network namespace, such as rootless Docker, cannot reach `context-server.ts`.
-  if (tag === 'unconfined' && reason.includes('failed to read downloaded context')) {
-    return `${await engine()} cannot build this with its containerd image store. Upgrade to 28 or newer, or disable that store`;
-  }
   if (BUILDKIT_FAILURE.test(reason)) return needs.buildKit === null ? other('classic') : null;
   // An Engine that predates here-documents takes their lines for instructions.
   const mayBeNewer = needs.buildKit === null ? /unknown flag/i : /parse error|unknown (?:flag|instruction)/i;
   if (needs.hasSyntax || !mayBeNewer.test(reason)) return null;
-  return `This peer uses ${await engine()}. If the Dockerfile needs newer syntax, add this first line: # syntax=docker/dockerfile:1`;
+  return `This peer uses Docker Engine ${(await docker.version()).Version}. If the Dockerfile needs newer syntax, add this first line: # syntax=docker/dockerfile:1`;
 }
 
 type Steps = {

@@ -1,12 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
-import { within } from '../../../lib/docker/engine.ts';
-import { losesUploadedContext, serveContext, type EngineInfo } from './context-server.ts';
 
 /** How long to wait for a cancelled build to exit. */
 const END_MS_MAX = 10_000;
-const ASK_MS_MAX = 60_000;
 
 /** Starts a BuildKit build, and cancels it when `signal` aborts. */
 export async function buildByBuildKit(
@@ -29,23 +26,11 @@ export async function buildByBuildKit(
     setTimeout(() => answer?.destroy(), END_MS_MAX).unref();
   };
   signal.addEventListener('abort', callOff, { once: true });
-  answer = await send(docker, context, named);
+  answer = (await docker.buildImage(context, named)) as Readable;
   answer.once('close', () => signal.removeEventListener('abort', callOff));
   // The Engine ignores a cancellation that arrives before the build.
   if (signal.aborted) callOff();
   return answer;
-}
-
-async function send(docker: Docker, context: Readable, options: Docker.ImageBuildOptions): Promise<Readable> {
-  const info = (await within(ASK_MS_MAX, 'a request for system information', docker.info())) as EngineInfo;
-  if (!losesUploadedContext(info)) {
-    return (await docker.buildImage(context, options)) as Readable;
-  }
-  using untilAnswer = new DisposableStack();
-  const { url } = untilAnswer.use(await serveContext(context));
-  const answer = (await docker.buildImage(Readable.from([]), { ...options, remote: url })) as Readable;
-  const untilEnd = untilAnswer.move();
-  return answer.once('close', () => untilEnd.dispose());
 }
 
 /** Evicts the least recently used build cache. By default, older Engines keep it forever. */

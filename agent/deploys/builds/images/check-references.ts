@@ -1,17 +1,15 @@
 /*
- * A builder in the host's Engine can use every image there, also those that hold the code and settings of other apps.
- * The classic builder even finds an image by the first characters of its id.
+ * The classic builder can use every image in the host's Engine, also those that hold the code and settings of other apps.
+ * It even finds an image by the first characters of its id.
  */
 import { imageNamed, namesIn, parseDockerfile, UNKNOWN } from '../../../../src/deploys/builds/dockerfile.ts';
-import { ARGS_SETTING } from '../../../../src/deploys/builds/build-args.ts';
-import { BUILDER_SETTING } from '../../../../src/deploys/builds/dockerfile-habits.ts';
+import { BUILDER_SETTING } from '../../../../src/deploys/builds/builder-wish.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { AppId } from '../../../../src/ids.ts';
 import { plainLine } from '../../../../src/lib/text/plain-text.ts';
 import { nullIfNotFound } from '../../../lib/docker/engine.ts';
 import { buildImageName, type BuildEngine } from '../sandbox/build-engine.ts';
 import { idOf } from './base-images.ts';
-import type { ImageBuilder } from './open-builder.ts';
 
 type ReferenceJob = {
   readonly engine: BuildEngine;
@@ -20,9 +18,6 @@ type ReferenceJob = {
   readonly text: string;
   readonly args: Readonly<Record<string, string>>;
   readonly arch: string;
-  /** Otherwise the build only warns. */
-  readonly guardsImages: boolean;
-  readonly print: (line: string) => void;
   readonly hide: (text: string) => string;
 };
 
@@ -40,13 +35,12 @@ export function isOfApps(name: string): boolean {
 }
 
 /** @throws PlatformError `build_failed` if the Dockerfile, or ONBUILD in a base on this host, names another app's image */
-export async function checkReferences(job: ReferenceJob, { tag, docker }: ImageBuilder): Promise<void> {
-  const isClassic = tag === 'classic';
+export async function checkReferences(job: ReferenceJob): Promise<void> {
+  const { docker } = job.engine;
   const read = (text: string): readonly string[] =>
     namesIn(parseDockerfile(text), job.args, job.arch).references;
   // The classic builder has no heredocs, and takes their lines for instructions.
-  const references = read(isClassic ? job.text.replaceAll('<<', '') : job.text);
-  const syntax = isClassic ? null : parseDockerfile(job.text).syntax;
+  const references = read(job.text.replaceAll('<<', ''));
   const triggers: string[] = [];
   for (const reference of references) {
     const name = ID.test(reference) ? reference : imageNamed(reference)?.text;
@@ -54,14 +48,9 @@ export async function checkReferences(job: ReferenceJob, { tag, docker }: ImageB
     triggers.push(...((base?.Config.OnBuild ?? []) as readonly string[]));
   }
   // Docker reads each trigger alone, so one cannot continue into the next.
-  for (const reference of [...references, ...triggers.flatMap(read), ...(syntax === null ? [] : [syntax])]) {
-    if (!(await mayBeForeign(job, reference, isClassic))) continue;
+  for (const reference of [...references, ...triggers.flatMap(read)]) {
+    if (!(await mayBeForeign(job, reference))) continue;
     const shown = plainLine(job.hide(reference).replaceAll(UNKNOWN, '...'), 200);
-    if (!job.guardsImages) {
-      job.print(` !     The image "${shown}" may belong to another app. Use a registry's image instead.`);
-      job.print(` !     This push will fail once strict-builds is on, or another app sets ${ARGS_SETTING}.`);
-      return;
-    }
     throw new PlatformError('build_failed', `the Dockerfile's image "${shown}" may belong to another app`, {
       hint: `Write out the name of a registry's image, or keep this build apart: kith config:set ${BUILDER_SETTING}=buildkit -a APP`,
     });
@@ -71,7 +60,6 @@ export async function checkReferences(job: ReferenceJob, { tag, docker }: ImageB
 async function mayBeForeign(
   { engine: { docker, owner }, app }: ReferenceJob,
   reference: string,
-  findsIds: boolean,
 ): Promise<boolean> {
   const [start = '', unknown] = reference.split(UNKNOWN);
   if (unknown !== undefined) {
@@ -83,8 +71,7 @@ async function mayBeForeign(
   const id = ID.exec(reference)?.[1];
   if (id === undefined) return isForeign(imageNamed(reference)?.text ?? '');
   // Docker prefers a name, such as `db`, to an id.
-  if (!findsIds || (id.length < 64 && id === reference && (await idOf(docker, `${id}:latest`)) !== null))
-    return false;
+  if (id.length < 64 && id === reference && (await idOf(docker, `${id}:latest`)) !== null) return false;
   const found = id.length < ID_CHARS_MIN ? null : await docker.getImage(id).inspect().catch(nullIfNotFound);
   // An image that is missing now may arrive during the build.
   if (found === null) return true;

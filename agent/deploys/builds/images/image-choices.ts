@@ -1,16 +1,12 @@
 import {
   BUILDER_SETTING,
   builderWish,
-  followsDocker,
   type BuilderWish,
-} from '../../../../src/deploys/builds/dockerfile-habits.ts';
-import { guardsImages } from '../../../../src/deploys/builds/build-args.ts';
+} from '../../../../src/deploys/builds/builder-wish.ts';
 import { portOf } from '../../../../src/dynos/containers/image-defaults.ts';
 import type { ProcessType } from '../../../../src/ids.ts';
 import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
 import type { App } from '../../../../src/ledger/apps/app-types.ts';
-import { FORMAT_WITH_EXPOSED_PORTS } from '../../../../src/ledger/format.ts';
-import { haveUpgraded } from '../../../../src/upgraded.ts';
 import { registryWay } from '../../lib/registry-way.ts';
 import { RegistrySession } from '../../lib/registry-session.ts';
 import { RemoteImage } from '../../lib/remote-image.ts';
@@ -22,9 +18,7 @@ import type { ChoiceJob } from '../../../../src/deploys/builds/choose-builder.ts
 /** What the ledger decides about a Dockerfile build. */
 export type ImageChoices = Pick<BaseJob, 'loginFor'> &
   Pick<CompleteJob, 'openRemote'> & {
-    readonly followsDocker: boolean;
     readonly builder: BuilderWish;
-    readonly guardsImages: boolean;
     readonly usesExposedPort: boolean;
     /** The port that the user chose for `web`. */
     readonly ownPort: number | null;
@@ -38,15 +32,13 @@ export async function imageChoices(
   appDir: string,
   config: ReadonlyMap<string, string>,
 ): Promise<ImageChoices> {
-  const follows = variantOf ? variantOf.followsDocker === true : followsDocker(localPeer.view(), app);
-  // Heroku ignores EXPOSE.
-  const isForHeroku = (await readAppFile(appDir, 'heroku.yml')) !== null;
+  // Heroku ignores EXPOSE. A variant must listen where its slug does.
   const usesExposedPort =
-    follows && !isForHeroku && haveUpgraded(localPeer.peers(), FORMAT_WITH_EXPOSED_PORTS);
+    variantOf === undefined
+      ? (await readAppFile(appDir, 'heroku.yml')) === null
+      : variantOf.isForDocker === true || variantOf.webPort !== undefined;
   return {
-    followsDocker: follows,
-    builder: builderWish(follows, config.get(BUILDER_SETTING)),
-    guardsImages: guardsImages(localPeer.view(), app.id),
+    builder: builderWish(config.get(BUILDER_SETTING)),
     usesExposedPort,
     ownPort:
       app.containers.get('web' as ProcessType)?.settings.port ??

@@ -4,7 +4,6 @@ import type { Readable } from 'node:stream';
 import type { ImageInspectInfo } from 'dockerode';
 import { configArgs, describeKeptArgs, hideArgs } from '../../../../src/deploys/builds/build-args.ts';
 import { namesIn, parseDockerfile } from '../../../../src/deploys/builds/dockerfile.ts';
-import { BY_DOCKERFILE } from '../../../../src/deploys/builds/dockerfile-habits.ts';
 import { PLAIN_SYNTAX, readDockerfileNeeds } from '../../../../src/deploys/builds/dockerfile-needs.ts';
 import { describeProcessTypes, processTypes } from '../../../../src/deploys/builds/process-types.ts';
 import type { Commands } from '../../../../src/deploys/builds/procfile.ts';
@@ -20,6 +19,7 @@ import { CONTAINER_STACK } from '../../../../src/stacks.ts';
 import { imageChecks } from '../../../../src/dynos/health/image-checks.ts';
 import { nodeArch } from '../../../../src/lib/images/manifest.ts';
 import type { BuildRequest } from '../../../../src/interfaces/builds.ts';
+import { IMAGE_MARKS } from '../../../../src/previous-release.ts';
 import { readAppFile } from '../app-tree.ts';
 import { buildContext } from './build-context.ts';
 import { buildImageName, type BuildEngine } from '../sandbox/build-engine.ts';
@@ -57,6 +57,8 @@ export type MakeImageJob = ImageChoices & {
   readonly signal: AbortSignal;
 };
 
+/** The `buildpack` of a slug that Kith built from a Dockerfile. */
+const BY_DOCKERFILE = 'Dockerfile';
 /** Docker and the steps report a full disk only in words. */
 const NO_SPACE = /no space left/i;
 
@@ -123,7 +125,7 @@ async function buildAndStore(
   if (isPrivate) duties.defer(() => removeSteps(engine, app));
   duties.use(await prepareBases(common, builder, bases, file.syntax));
   if (builder.tag === 'confined') await dropMissingSyntax(builder, file.syntax, context, job);
-  else await checkReferences({ ...common, text, args, arch }, builder);
+  else await checkReferences({ ...common, text, args, arch });
   const ownList = job.builder === 'buildkit' ? `${plan.dockerfile}.dockerignore` : null;
   const times = nextImageTimes(job.history, Date.now());
   const hasMounts = file.instructions.some(({ flags }) => /\btype=["']?cache\b/i.test(flags.join(' ')));
@@ -165,7 +167,7 @@ async function buildAndStore(
     fileTimes: builtImageTimes(job.history, config.id, times, Date.now()),
     ...exposedBy(info.Config),
     ...port,
-    ...(job.followsDocker && { followsDocker: true }),
+    ...IMAGE_MARKS,
     ...(job.usesExposedPort && { isForDocker: true }),
     ...imageChecks(info.Config, Object.keys(types.all)),
     source: request.bundle,

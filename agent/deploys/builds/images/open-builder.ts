@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import type Docker from 'dockerode';
-import { BUILDER_SETTING, type BuilderWish } from '../../../../src/deploys/builds/dockerfile-habits.ts';
+import type { BuilderWish } from '../../../../src/deploys/builds/builder-wish.ts';
 import type { DockerfileNeeds } from '../../../../src/deploys/builds/dockerfile-needs.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { AppId } from '../../../../src/ids.ts';
@@ -18,8 +18,7 @@ import {
 
 /** Disposing it trims its cache. */
 export type ImageBuilder = AsyncDisposable & {
-  /** `unconfined` is the BuildKit of the host's Engine, which only older apps get. */
-  readonly tag: 'classic' | 'confined' | 'unconfined';
+  readonly tag: 'classic' | 'confined';
   /** The app wanted BuildKit, which this host cannot confine. */
   readonly isFallback?: true;
   /** The Engine that builds, and then has the image. */
@@ -33,7 +32,6 @@ type BuilderJob = EngineJob & {
 };
 
 const TRIM_MS_MAX = 120_000;
-const USE_BUILDKIT = `kith config:set ${BUILDER_SETTING}=buildkit -a APP`;
 
 export async function openBuilder(
   job: BuilderJob,
@@ -46,12 +44,7 @@ export async function openBuilder(
     signal,
   } = job;
   const classic: ImageBuilder = { tag: 'classic', docker, [Symbol.asyncDispose]: () => Promise.resolve() };
-  if (builder === 'as-needed' && need !== null) {
-    print(` !     "${need}" needs BuildKit. For this older app, it has no memory limit and no firewall.`);
-    print(` !     To get both: ${USE_BUILDKIT}`);
-    return { tag: 'unconfined', docker, [Symbol.asyncDispose]: () => trimCache(docker, CACHE_BYTES_MAX) };
-  }
-  if (builder !== 'buildkit') return classic;
+  if (builder === 'classic') return classic;
   try {
     const confined = await startWithCache(job);
     return { tag: 'confined', docker: confined.docker, [Symbol.asyncDispose]: () => close(job, confined) };

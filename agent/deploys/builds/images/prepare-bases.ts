@@ -40,10 +40,7 @@ export async function prepareBases(
       await copyBases(docker, builder.docker, bases, built, job);
     } else {
       // `checkReferences` and `completeBase` work only on a base that is already here.
-      const pullsAll = (job.guardsImages || skipsLayers) && builder.tag === 'classic';
-      const pulled = bases.filter(
-        (base) => (pullsAll && isPullable(base)) || job.loginFor(base.name.host) !== null,
-      );
+      const pulled = bases.filter((base) => isPullable(base) || job.loginFor(base.name.host) !== null);
       await provideBases(docker, owner, pulled, job);
       if (skipsLayers) for (const base of bases.filter(isPullable)) await completeBase(job, base);
     }

@@ -11,7 +11,7 @@ import { fingerprint, warn, type Move, type Step } from './move.ts';
 import type { SourceCode } from './source.ts';
 import { spool } from './spool.ts';
 import { orAbsent } from '../../api/or-absent.ts';
-import { isChosenHere, slugStack } from './stack/choose-stack.ts';
+import { isChosenHere } from './stack/choose-stack.ts';
 import { findStack } from '../../../../src/stacks.ts';
 
 export function codeForms(move: Move): readonly SourceCode[] {
@@ -103,7 +103,7 @@ async function deploy(move: Move, code: SourceCode): Promise<unknown> {
   const slug = await api.post(`${path}/slugs`, {
     process_types: code.processTypes,
     commit: code.commit,
-    stack: slugStack(move.stack).name,
+    stack: move.stack.spec.name,
   });
   await screen.progress('Sending the slug', () => api.upload(slug.blob.url, file, COPY_MS));
   warn(

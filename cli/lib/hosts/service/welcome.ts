@@ -35,7 +35,7 @@ export async function prepareWelcome(
     hosts?.find(({ name }) => name === self.name) ?? null;
   const isEmpty = (await api.get('/apps')).length === 0;
   let stacks = await api.get('/kith/stacks');
-  if (isEmpty && stacks.is_new === true && ownIn(stacks)?.state === 'unused')
+  if (isEmpty && stacks.is_new && ownIn(stacks)?.state === 'unused')
     stacks = await api.post('/kith/stacks/order', {});
   stacks = await afterRestarts(api, screen, stacks, self.name);
   const peer = await api.get('/kith/peers/~');

@@ -11,8 +11,8 @@ export function isHerokuJava(text: string): boolean {
 }
 
 /**
- * Replaces Heroku's names with those of the bundled buildpacks, which the build then records. Older agents fetch
- * Heroku's own buildpacks for these names, and an app that was built that way keeps them.
+ * Replaces Heroku's names with those of the bundled buildpacks, which the build then records. An app whose last
+ * build used Heroku's own buildpacks keeps them.
  */
 export function withBundledJava(texts: readonly string[], app: Pick<App, 'builds'>): readonly string[] {
   if (!texts.some(isHerokuJava)) return texts;

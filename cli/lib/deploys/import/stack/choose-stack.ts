@@ -21,7 +21,7 @@ export async function chooseStack({
     return { spec, isChange: here !== undefined && spec !== here, cluster };
   }
   const kept = app.hasKithStack === true ? findStack(app.stack) : undefined;
-  const best = cluster.on_all_hosts?.includes(NEWEST_STACK.name) === true ? NEWEST_STACK : DEFAULT_STACK;
+  const best = cluster.on_all_hosts.includes(NEWEST_STACK.name) ? NEWEST_STACK : DEFAULT_STACK;
   return { spec: options.stack ?? kept ?? best, isChange: false, cluster };
 }
 
@@ -51,9 +51,4 @@ export function stackSteps({ context: { api }, state, stack: { spec, isChange } 
       },
     },
   ];
-}
-
-/** The stack that an uploaded slug runs on. Older agents accept only one. */
-export function slugStack({ spec, cluster }: StackChoice): StackSpec {
-  return cluster.on_all_hosts === undefined ? DEFAULT_STACK : spec;
 }

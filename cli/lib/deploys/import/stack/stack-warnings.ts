@@ -4,7 +4,6 @@ import { isHerokuJava } from '../../../../../src/deploys/builds/java/java-names.
 import { CONTAINER_STACK, NEWEST_STACK, type StackSpec } from '../../../../../src/stacks.ts';
 import { codeForms, codeSteps } from '../code-steps.ts';
 import type { Move } from '../move.ts';
-import { slugStack } from './choose-stack.ts';
 import { parseWantedRuby, readRubyFiles, type RubyFiles, type WantedRuby } from './wanted-ruby.ts';
 
 /** The C library of the Ubuntu release under each of Heroku's stacks. */
@@ -55,7 +54,7 @@ function* systemWarnings(move: Move, hasDocker: boolean): Generator<string> {
     : `Heroku's ${app.stack} is Ubuntu. No host here uses Docker, so the app gets the hosts' own systems instead of a Debian stack`;
   const needed = HEROKU_GLIBC[app.stack];
   const hasSlug = codeForms(move).some(({ kind }) => kind === 'slug');
-  const here = hasSlug ? slugStack(stack) : stack.spec;
+  const here = stack.spec;
   if (needed === undefined || (hasDocker && !isOlder(here.glibc, needed))) return;
   const origins = [
     ...(hasSlug ? ['in the slug'] : []),
@@ -75,7 +74,6 @@ function* systemWarnings(move: Move, hasDocker: boolean): Generator<string> {
 function adviceOn({ stack: { cluster } }: Move, glibc: string): string {
   const { name } = NEWEST_STACK;
   if (isOlder(NEWEST_STACK.glibc, glibc)) return 'Build the source code with the bundled buildpacks';
-  if (cluster.on_all_hosts === undefined) return `Upgrade the cluster to run slugs on ${name}`;
   if (cluster.on_all_hosts.includes(name)) return `Add --stack ${name}`;
   return `${name} has ${NEWEST_STACK.glibc} and needs Docker: run \`kith stack:build ${name}\` or \`kith stack:import FILE\`, then add --stack ${name}`;
 }

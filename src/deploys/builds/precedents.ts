@@ -3,18 +3,8 @@ import { latestSlugs } from '../../ledger/reach.ts';
 import type { SlugRef } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
 
-/**
- * Whether an agent before format 11 has released this app's code, which may rely on how it was built then. All apps of
- * a pipeline run the same code.
- */
-export function isOlderApp(view: Pick<View, 'apps'>, app: App): boolean {
-  return pipelineApps(view, app).some(({ releases }) =>
-    releases.values().some(({ slug, launches }) => slug !== null && launches === undefined),
-  );
-}
-
 /** The app and the others in its pipeline. */
-function pipelineApps({ apps }: Pick<View, 'apps'>, app: App): readonly App[] {
+export function pipelineApps({ apps }: Pick<View, 'apps'>, app: App): readonly App[] {
   const pipeline = app.coupling?.pipeline;
   return pipeline === undefined
     ? [app]
@@ -25,17 +15,13 @@ function pipelineApps({ apps }: Pick<View, 'apps'>, app: App): readonly App[] {
  * The slugs whose marks decide the defaults of the app's next build, as one list for each app that has some. An app
  * without such slugs follows its pipeline, because its slugs may be promoted.
  */
-export function precedents(
-  view: Pick<View, 'apps'>,
-  app: App,
-  counts: (slug: SlugRef) => boolean = () => true,
-): readonly (readonly SlugRef[])[] {
-  const apps = latestSlugs(app).some(counts) ? [app] : pipelineApps(view, app);
-  return apps.map((each) => latestSlugs(each).filter(counts)).filter((slugs) => slugs.length > 0);
+function precedents(view: Pick<View, 'apps'>, app: App): readonly (readonly SlugRef[])[] {
+  const apps = latestSlugs(app).length > 0 ? [app] : pipelineApps(view, app);
+  return apps.map((each) => latestSlugs(each)).filter((slugs) => slugs.length > 0);
 }
 
 /** Whether this app's code has been running without Heroku's defaults, such as WEB_CONCURRENCY. */
-export function keepsDefaults(view: Pick<View, 'apps'>, app: App, variantOf?: SlugRef): boolean {
+export function lacksDefaults(view: Pick<View, 'apps'>, app: App, variantOf?: SlugRef): boolean {
   if (variantOf !== undefined) return variantOf.hasDefaults !== true;
   return precedents(view, app).some((slugs) => slugs.every((slug) => slug.hasDefaults !== true));
 }
@@ -51,16 +37,12 @@ export function webBefore(view: Pick<View, 'apps'>, app: App, variantOf?: SlugRe
 }
 
 /**
- * Whether the app's builds follow the safeguard `strict-builds`. Its first build decides, because a later change could
+ * Whether the app's builds are strict. Its first build decides, because a later change could
  * give the app another database. An imported app has run elsewhere, and keeps what it relied on there.
  */
-export function buildsStrictly(
-  view: Pick<View, 'apps' | 'safeguards'>,
-  app: App,
-  variantOf?: SlugRef,
-): boolean {
+export function buildsStrictly(view: Pick<View, 'apps'>, app: App, variantOf?: SlugRef): boolean {
   if (variantOf !== undefined) return variantOf.isStrict === true;
   const earlier = precedents(view, app);
-  if (earlier.length === 0) return view.safeguards.has('strict-builds') && app.imported === null;
+  if (earlier.length === 0) return app.imported === null;
   return earlier.every((slugs) => slugs.some((slug) => slug.isStrict === true));
 }
