@@ -10,7 +10,7 @@ import { isExpired, tokenHash } from '../../src/api/people/token.ts';
  */
 export function authenticate(header: string | undefined, tokens: Iterable<Token>, now: number): Token | null {
   const text = tokenOf(header);
-  // Older agents registered the content of an emptied or zeroed token file.
+  // A ledger may hold the hash of an emptied or zeroed token file.
   if (text === null || text.replaceAll('\0', '') === '') return null;
   const hash = Buffer.from(tokenHash(text), 'hex');
   let found: Token | null = null;

@@ -13,7 +13,7 @@ const HIDDEN = "(hidden: a database server's output needs the permission deploy 
 
 /** The permission by which the caller reads what the app's dynos print. Null if they have none. */
 export function outputPermission(view: View, caller: Caller, app: App): Permission | null {
-  const isHidden = view.safeguards.has('hide-server-logs') && app.config.has(PROVIDER_VAR);
+  const isHidden = app.config.has(PROVIDER_VAR);
   const enough: readonly Permission[] = isHidden ? ['operate', 'deploy'] : ['view'];
   return enough.find((permission) => isAllowed(view, caller, permission, app)) ?? null;
 }

@@ -28,7 +28,7 @@ async function reachableUrl({ api, endpoint, screen, world }: Context, app: AppR
   if (app.direct_url !== undefined) return new URL(app.direct_url);
   const isScriptOnHost = !isRemote && world.stdout.isTTY !== true;
   const best = urlToOpen(app);
-  if (app.best_url !== undefined && !isScriptOnHost && !isOnlyForHosts(best)) return new URL(best);
+  if (!isScriptOnHost && !isOnlyForHosts(best)) return new URL(best);
   if (!isOnlyForHosts(app.web_url) || !(isRemote || isOverSsh)) return url;
   const domains = await api.get(`/apps/${app.id}/domains`);
   const custom = domains.find(({ kind, hostname }) => kind === 'custom' && !hostname.startsWith('*.'));

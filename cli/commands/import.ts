@@ -8,7 +8,6 @@ import { type ImportOptions } from '../lib/deploys/import/move.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { orAbsent } from '../lib/api/or-absent.ts';
 
 export default defineCommand({
   args: { apps: { is: 'rest', summary: 'names of the apps at the source' } },
@@ -65,8 +64,6 @@ export default defineCommand({
     if (all === names.length > 0) throw new UsageError('Expected either app names or --all', EXAMPLE);
     if (team !== null && !all) throw new UsageError('--team needs --all');
     if (as !== null && names.length !== 1) throw new UsageError('--as needs exactly one app');
-    if ((await orAbsent(api.get('/kith/imports'))) === null)
-      throw new CliError('This peer is too old to import apps', { hint: 'Run `kith upgrade PACKAGE`' });
 
     const apps = all ? await source.listApps(team) : [...new Set(names)];
     // The plan chooses each app's stack, and checks the database servers' versions.

@@ -49,7 +49,7 @@ export default defineCommand({
       },
       (peer) => `done, ${describeDrained(peer)}`,
     );
-    await sayEvidence({ api, screen }, `/kith/peers/${first.id}/evidence?step=drain`, null);
+    await sayEvidence({ api, screen }, `/kith/peers/${first.id}/evidence?step=drain`);
     if (screen.isJson) return screen.json(drained);
     for (const { app, dyno } of drained.pinned ?? []) {
       screen.note(`${dyno} of ${app} stays: it is pinned to ${drained.name}. See kith help ps:unpin`);

@@ -17,7 +17,7 @@ export default defineCommand({
     const { id, name } = await api.get(peerPath(args.host));
     const path = `/kith/peers/${id}/recover` as const;
     const { warnings } = await api.get(path);
-    await sayEvidence({ api, screen }, `/kith/peers/${id}/evidence?step=takeover`, name);
+    await sayEvidence({ api, screen }, `/kith/peers/${id}/evidence?step=takeover`);
     for (const warning of warnings) screen.warn(warning);
     await confirm(world, name, flags.confirm, describeHostRecovery(name));
     const recovery = await screen.progress(`Asking the copies to take over from ${name}`, (update) =>

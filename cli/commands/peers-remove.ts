@@ -28,11 +28,7 @@ export default defineCommand({
     if (flags.stolen) return removeStolen(context, { peer: args.peer, force: flags.force }, flags.confirm);
     const peer = await api.get(peerPath(args.peer));
     const what = describeRemoval(peer.name, flags.force ? peer.volumes : []);
-    await sayEvidence(
-      context,
-      `/kith/peers/${peer.id}/evidence?step=removal`,
-      peer.state === 'alive' ? null : peer.name,
-    );
+    await sayEvidence(context, `/kith/peers/${peer.id}/evidence?step=removal`);
     for (const loss of describeLostCopies(peer)) screen.warn(loss);
     for (const { app, name } of peer.volumes.filter(
       ({ live_copy }) => flags.force && live_copy !== undefined,

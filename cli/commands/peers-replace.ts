@@ -34,7 +34,7 @@ export default defineCommand({
         hint: 'Use `kith volumes:move NAME PEER -a APP` and `kith peers:remove PEER`, which lose no data',
       });
     }
-    await sayEvidence(context, evidencePath(dead), name);
+    await sayEvidence(context, evidencePath(dead));
     for (const app of new Set(volumes.map((volume) => volume.app)))
       warnOfPromotion(screen, app, await serversOf(api, app));
     const obstacles: string[] = [];

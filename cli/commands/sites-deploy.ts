@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { RolloutResource } from '../../src/api/sites/rollout.ts';
 import { realName } from '../../src/lib/settings/dotted-names.ts';
 import { exactDuration, parseDuration } from '../../src/lib/text/duration.ts';
-import { CliError, UsageError } from '../lib/line/cli-error.ts';
+import { UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { stoppedSites } from '../../src/api/sites/stopped-sites.ts';
@@ -83,8 +83,6 @@ export default defineCommand({
       ? ('/kith/upgrade/rollout' as const)
       : (`/kith/apps/${encodeURIComponent(await context.app())}/rollout` as const);
     const before = await api.get(path);
-    if (holds && before.holds === undefined)
-      throw new CliError('This agent is too old to hold a site', { hint: 'See `kith help upgrade`' });
     // A hold alone must not start an app that was turned off.
     const isOnlyHold = Object.keys(settings).join() === 'holds' && skip === undefined && !flags.retry;
     const change = { ...settings, ...(!isOnlyHold && { enabled: !flags.off }) };
@@ -130,8 +128,7 @@ function printPlan(
   if (skip.length > 0) screen.line(`Skipped: ${skip.join(', ')}`);
   if (before.state === 'off' || !isOnlyTiming)
     for (const thing of leftOut) screen.warn(`Sites do not get the app's ${thing}`);
-  for (const [site, release] of Object.entries(rollout.holds ?? {}))
-    screen.line(`Held: ${site} on ${release}`);
+  for (const [site, release] of Object.entries(rollout.holds)) screen.line(`Held: ${site} on ${release}`);
   if (before.state !== 'off' && before.to?.join() === to?.join()) return;
   if (vars.length > 0) screen.line(`These sites can read the config vars ${vars.map(realName).join(', ')}`);
 }

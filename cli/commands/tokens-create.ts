@@ -73,7 +73,7 @@ export default defineCommand({
 
 /** An earlier role may show more apps than the admin expects, and a new user may get fewer. */
 function showRole(screen: Screen, { user, role }: NewTokenResource, isShort: boolean): void {
-  if (role === undefined || role === 'admin') return;
+  if (role === 'admin') return;
   const wide = describeWideRole(user, role);
   if (wide !== null) screen.warn(`${wide}.\n${narrowingHint(user)}`);
   else if (!isShort && !screen.isJson)

@@ -5,7 +5,6 @@ import { serversOf } from '../lib/data/databases/followers/read-status.ts';
 import { warnOfPromotion } from '../lib/data/databases/followers/show-status.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { FORCE_FLAG, sayEvidence } from '../lib/hosts/say-evidence.ts';
-import { mustBeOff } from '../../src/lib/text/silent-host.ts';
 import { consentOf } from '../../src/api/hosts/evidence.ts';
 
 export default defineCommand({
@@ -23,14 +22,9 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags, world } = context;
     const volume = { app: await context.app(), name: args.name };
-    const hasEvidence = await sayEvidence(
-      context,
-      `${volumesPath(volume.app, volume.name)}/evidence?step=takeover`,
-      null,
-    );
+    await sayEvidence(context, `${volumesPath(volume.app, volume.name)}/evidence?step=takeover`);
     if (flags.from === undefined) warnOfPromotion(screen, volume.app, await serversOf(api, volume.app));
     const usesLiveCopy = (await warnOfLosses(context, volume, flags.from))?.uses_live_copy === true;
-    if (!hasEvidence && usesLiveCopy) screen.warn(mustBeOff('the host'));
     // Scripts have always run this command without --confirm.
     if (flags.confirm !== undefined || (usesLiveCopy && world.stdin.isTTY === true))
       await confirm(

@@ -42,7 +42,7 @@ export default defineCommand({
     const peer = flags.peer === undefined ? undefined : (await api.get(peerPath(flags.peer))).id;
     const known = await api.get(volumesPath(app));
     if (off || failover === 'manual')
-      await sayEvidence(context, `${volumesPath(app, args.name)}/evidence?step=alone`, null);
+      await sayEvidence(context, `${volumesPath(app, args.name)}/evidence?step=alone`);
     const { tied, ...named } = await requestLiveCopy(api, app, args.name, {
       enabled: !off,
       peer,

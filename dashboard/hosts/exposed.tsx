@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { unfinishedNote, upgradeNote } from '../../src/api/hosts/describe-theft.ts';
+import { unfinishedNote } from '../../src/api/hosts/describe-theft.ts';
 import type { ExposedSecretResource, StolenHostResource } from '../../src/api/hosts/thefts.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
@@ -17,10 +17,8 @@ export function Exposed(): VNode | null {
     (data.secrets.length === 0 && data.hosts.every((host) => unfinishedNote(host) === null))
   )
     return null;
-  const note = upgradeNote(data);
   return (
     <Section title="Exposed secrets">
-      {note !== null && <Notice tone="warning" message={note} />}
       {data.hosts.map((host) => (
         <Unfinished key={host.id} host={host} />
       ))}

@@ -17,8 +17,8 @@ export type AppResource = {
   readonly web_url: string;
   /** The URL on the local network, by multicast DNS. Absent if the responding host does not answer for that name. */
   readonly local_url?: string;
-  /** The app's address for other devices. Absent before format 13. */
-  readonly best_url?: string;
+  /** The app's address for other devices. */
+  readonly best_url: string;
   /** Present if the app has no web dynos, but serves pages in its host's network. It is then also `best_url`. */
   readonly direct_url?: string;
   /** Present for Kith's own database servers, which lists for people leave out. */

@@ -8,13 +8,11 @@ import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import { listens } from '../ledger/apps/generation.ts';
 import { networkModeOf } from '../ledger/containers/network-mode.ts';
-import { FORMAT_WITH_SLUG_PORTS, FORMAT_WITH_SLUG_TIMEOUTS } from '../ledger/format.ts';
 import { checksOf } from '../ledger/health-checks/checks-of.ts';
 import { currentSlug } from '../ledger/releases/current-release.ts';
 import type { SlugRef } from '../ledger/releases/release-types.ts';
 import { hasLogin } from '../ledger/traffic/openings.ts';
 import { ONE_OFF_TYPES } from '../ledger/jobs/one-off-types.ts';
-import { olderMembers } from '../upgraded.ts';
 import { SETTING_NAMES } from './dynos/container.ts';
 import type { ContainerChange } from './endpoints/containers.ts';
 import type { RULE_KEYS } from './routing/parse-rule.ts';
@@ -47,15 +45,6 @@ const declared: Need = ({ app, type, slug }) =>
   slug === null || Object.hasOwn(slug.processTypes, type)
     ? null
     : `, because ${app.name} has no process type "${type}"`;
-
-function upgraded(format: number): Need {
-  return ({ slug, peers }) => {
-    const [older] = isPushed(slug) ? olderMembers(peers, format) : [];
-    return older === undefined
-      ? null
-      : ` on "${older.name}", which runs an older agent. Upgrade Kith on that host`;
-  };
-}
 
 const setForSlug: Need = ({ app, type, slug }) =>
   isPushed(slug) && slugPortOf(app, type) === undefined
@@ -110,7 +99,7 @@ function rule(name: (key: string) => string): Need {
 const LIMIT = [image, unsized, defaultSize];
 
 export const CONTAINER_NEEDS: Needs<Exclude<keyof ContainerChange, 'boot_fallback'>> = {
-  port: [port, setForSlug, bindable, upgraded(FORMAT_WITH_SLUG_PORTS)],
+  port: [port, setForSlug, bindable],
   loopback: [port, unshared],
   user: [image],
   root: [image],
@@ -126,8 +115,8 @@ export const CONTAINER_NEEDS: Needs<Exclude<keyof ContainerChange, 'boot_fallbac
   tunnel: [image, sidecar],
   init: [image],
   stop_signal: [image],
-  stop_timeout: [lasting, upgraded(FORMAT_WITH_SLUG_TIMEOUTS)],
-  boot_timeout: [lasting, port, upgraded(FORMAT_WITH_SLUG_TIMEOUTS)],
+  stop_timeout: [lasting],
+  boot_timeout: [lasting, port],
   sized: [image],
   memory_mib: LIMIT,
   reserved_mib: LIMIT,

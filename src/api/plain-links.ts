@@ -1,2 +1,2 @@
-/** A request with this header gets `http://` links in its response, also over TLS. Agents before version 6 ignore it. */
+/** A request with this header gets `http://` links in its response, also over TLS. */
 export const PLAIN_LINKS_HEADER = 'kith-plain-links';

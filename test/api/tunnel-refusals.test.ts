@@ -98,7 +98,7 @@ test("an office passes on only a user's own rights, to sites for apps, and for a
   const eve = as(api, tokenFor(api, 'eve', { role: 'admin' }));
   letIn(api, blog, 'eve', PERMISSIONS);
   expect((await eve('POST', '/kith/sites/backups/tunnels')).status).toBe(403);
-  expect((await eve('POST', '/kith/apps/blog/sites/apps/tunnels')).body).toMatchObject({ older_site: true });
+  expect((await eve('POST', '/kith/apps/blog/sites/apps/tunnels')).status).toBe(201);
   letIn(api, blog, 'bob', ['view']);
   localPeer.write({ type: 'user.set', user: 'eve', role: 'member' }, BY);
   // A new stream makes the peer look at all open ones.

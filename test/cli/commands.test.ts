@@ -836,7 +836,7 @@ test.each(CASES)('kith $line', async ({ line, stdin, api, asks, sends = {}, show
   for (const [route, answer] of Object.entries(api)) stub.on(route, answer);
   const ran = await kith(stub, line, stdin);
   expect({ status: ran.status, stderr: ran.stderr }).toMatchObject({ status });
-  // The stub gathers no evidence, like an older agent, and shows a rollback no config vars.
+  // The stub gathers no evidence, and shows a rollback no config vars.
   const isOptional = (route: string): boolean =>
     route.includes('/evidence?') ||
     route.includes('/unkept-data/ended?') ||

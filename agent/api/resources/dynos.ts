@@ -41,7 +41,7 @@ function show(request: ApiRequest): Reply<DynoResource> {
   return ok(shown);
 }
 
-/** Restarts a dyno, even one that is not currently running. Older clients also pass a process type here. */
+/** Restarts a dyno, even one that is not currently running. Heroku's clients also pass a process type here. */
 async function restartDyno(request: ApiRequest): Promise<Reply<Empty>> {
   const app = request.app();
   const name = request.param('dyno');

@@ -2,7 +2,6 @@ import { FEATURES, featureResource, mustFindFeature } from '../../../src/api/fea
 import type { FeatureResource } from '../../../src/api/feature.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { featureEndpoints } from '../../../src/api/endpoints/features.ts';
-import { FORMAT_WITH_UPKEEP } from '../../../src/ledger/format.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -33,8 +32,6 @@ async function update(
 ): Promise<Reply<FeatureResource>> {
   const app = request.app();
   const feature = mustFindFeature(app, request.param('feature'));
-  if (enabled && feature.name === 'http-session-affinity')
-    request.mustHaveUpgraded(FORMAT_WITH_UPKEEP, 'session affinity');
   await request.command({ type: 'app.update', app: app.id, features: { [feature.name]: enabled } });
   return ok(featureResource(request.app(), feature));
 }

@@ -20,8 +20,6 @@ import { concerns } from '../../../src/api/servers/watched-servers.ts';
 import { newestOutcome, outcomeOf, warningOf } from '../../../src/ledger/outcomes/outcome-of.ts';
 import { directUrl } from '../../../src/api/routing/direct-url.ts';
 import { typeMountsOf } from '../../../src/api/dynos/type-mounts.ts';
-import { haveUpgraded } from '../../../src/upgraded.ts';
-import { FORMAT_WITH_SKIPPED_ENTRYPOINTS } from '../../../src/ledger/format.ts';
 import { awaitsAnswer } from '../../../src/ledger/outcomes/must-answer.ts';
 import { hasErrors } from '../../../src/ledger/outcomes/has-errors.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
@@ -111,7 +109,7 @@ function appOverview(
     formation: processTypes(app).map((type) => formationResource(app, type)),
     ...(reportedSleep(app, peers) === null ? {} : { idle: true }),
     dynos: shownDynos(view, app, peers, listedDynos(app, peers)),
-    ...(mounts.length > 0 && haveUpgraded(peers, FORMAT_WITH_SKIPPED_ENTRYPOINTS) && { mounts }),
+    ...(mounts.length > 0 && { mounts }),
     permissions,
     may: allowedActions(APP_ACTIONS, caller, permissions),
   };

@@ -103,7 +103,7 @@ async function createSuccessor(
 }
 
 function list(request: ApiRequest): Reply<TheftsResource> {
-  return ok(theftsResource(request.view(), request.peers()));
+  return ok(theftsResource(request.view()));
 }
 
 async function dismiss(

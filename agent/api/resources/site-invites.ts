@@ -4,7 +4,6 @@ import { officeAddresses } from '../../../src/api/sites/office-addresses.ts';
 import type { InvitedSiteResource } from '../../../src/api/sites/site.ts';
 import { isoTime } from '../../../src/api/time.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { FORMAT_WITH_SITES } from '../../../src/ledger/format.ts';
 import { mustBeReal } from '../../../src/ledger/settings/standing.ts';
 import { linksOf, mustFindSite } from '../../../src/ledger/sites/links.ts';
 import { ADDRESSES_MAX } from '../../../src/ledger/sites/site-bodies.ts';
@@ -28,7 +27,6 @@ export async function inviteSite(
 ): Promise<{ readonly site: SiteId } & Pick<InvitedSiteResource, 'invite'>> {
   const { localPeer } = request.api;
   mustBeReal(request.view(), 'add a site');
-  request.mustHaveUpgraded(FORMAT_WITH_SITES, 'sites');
   // After a theft, a mistyped name must not look as if the boxes had been dropped.
   const known =
     body.replace || body.empty === true

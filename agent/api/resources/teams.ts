@@ -25,7 +25,6 @@ import { createApp, destroyApp, listVisibleApps, presentApp } from './apps.ts';
 import { transferApp } from './collaborators.ts';
 import { accessChange, type AccessChange } from '../../../src/api/people/pass.ts';
 import { sameUser, type Role } from '../../../src/rights.ts';
-import { mustLeaveAdmin } from '../../../src/ledger/access/last-admin.ts';
 
 /** Presents the cluster as a single team. The first matching route wins, so literal paths precede `:team`. */
 export const teamRoutes = [
@@ -130,8 +129,6 @@ async function setMember(
 }
 
 async function setRole(request: ApiRequest, user: string, role: Role | null): Promise<void> {
-  // The peer that decides may run an older agent, which counts admins who cannot sign in.
-  if (role !== 'admin') mustLeaveAdmin(request.view(), user, request.caller.user);
   await request.command({ type: 'user.set', user, role });
 }
 

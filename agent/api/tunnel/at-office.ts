@@ -37,16 +37,13 @@ async function open(
   using opening = new DisposableStack();
   const ended = AbortSignal.any(held.map((grant) => opening.use(api.openStreams.watch(grant)).signal));
   const user = { ...rights, isAdmin, user: caller.user, scopes: caller.scopes };
-  const { channel, reply } = await api.siteLinks.open(site.id, tunnelService, user, ended);
+  const { channel } = await api.siteLinks.open(site.id, tunnelService, user, ended);
   if (!channel.closed) {
     const watches = opening.move();
     channel.once('close', () => watches.dispose());
   }
   const secret = api.attachSessions.open({ stream: channel, hasTty: false, endsInput: false, ended });
-  return created({
-    url: `${baseUrl}/kith/attach/${secret}`,
-    ...(isAdmin && reply.knowsAdmins !== true && { older_site: true }),
-  });
+  return created({ url: `${baseUrl}/kith/attach/${secret}` });
 }
 
 export function mustTakeCommands(view: View, name: string): Link {

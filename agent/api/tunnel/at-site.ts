@@ -5,6 +5,7 @@ import { roleOf, type Caller } from '../../../src/api/access.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
 import { localAppOf } from '../../../src/ledger/ordered-apps/local-app.ts';
+import { TUNNEL_REPLY } from '../../../src/previous-release.ts';
 import { officeCaller } from '../../../src/sites/tunnel/office-caller.ts';
 import { tunnelService } from '../../../src/sites/tunnel/tunnel-service.ts';
 import type { Api } from '../api.ts';
@@ -34,7 +35,7 @@ export function serveTunnels(api: Api, serverFor: (caller: Caller) => Server): v
     const isAdmin = app === null || user.isAdmin;
     if (isAdmin !== undefined) await recordRole(api, caller, isAdmin);
     return {
-      reply: { knowsAdmins: true },
+      reply: TUNNEL_REPLY,
       async stream(channel) {
         serverFor(caller)
           .on('upgrade', (message, socket, head) =>

@@ -93,7 +93,7 @@ export class StackChanges implements BlobShortcut {
     let sum: string | null = null;
     for (let failures = 0, peer; failures < ATTEMPTS && (peer = waiting.shift()) !== undefined;) {
       const holder = peer;
-      // An older agent lacks the service, and another peer may lack the blob.
+      // A peer may lack the blob.
       const file = await this.#ask(holder, id, signal).catch(() => null);
       if (file === null) continue;
       sum = file.sum;

@@ -12,7 +12,6 @@ export class SiteTunnel {
   readonly office: Client;
   readonly #site: string;
   #app: string | null;
-  #isOlder = false;
   #wasOpen = false;
 
   constructor(office: Client, site: string, app: string | null) {
@@ -35,17 +34,9 @@ export class SiteTunnel {
   }
 
   async #connect(): Promise<Socket> {
-    const { url, older_site: isOlder = false } = await this.#ask();
-    this.#isOlder = isOlder;
+    const { url } = await this.#ask();
     this.#wasOpen = true;
     return (await this.office.upgrade(pathOf(url), 'kith-attach')).socket;
-  }
-
-  /** An older site cannot say that an upgrade would end its refusal. */
-  explain(error: unknown): unknown {
-    if (!this.#isOlder || !(error instanceof ApiError) || error.status !== 403) return error;
-    const hint = `The site "${this.#site}" runs a Kith before 0.9.0, where the office's admins have fewer rights. Upgrade it, or log in there`;
-    return new ApiError(error.status, error.id, error.message, hint);
   }
 
   async #ask(): Promise<TunnelResource> {

@@ -28,7 +28,6 @@ export async function teamPath<Rest extends string>(
   rest: Rest,
 ): Promise<`/teams/${string}${Rest}`> {
   const [team] = await api.get('/teams');
-  if (team === undefined)
-    throw new CliError('The peer returned no team. Its agent may be older than this CLI');
+  if (team === undefined) throw new CliError('The peer returned no team');
   return `/teams/${encodeURIComponent(team.name)}${rest}`;
 }

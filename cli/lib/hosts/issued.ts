@@ -43,7 +43,7 @@ export function showPasses(screen: Screen, passes: readonly PassResource[]): voi
     screen.note('To revoke an invite or a token, run `kith tokens:revoke ID`');
 }
 
-/** Older agents and repeated requests report no change. */
+/** Repeated requests report no change. */
 export function showAccessChange(screen: Screen, change: AccessChange | undefined, origin: Origin): void {
   if (change === undefined) return;
   if (change.ended.length > 0) screen.note(`Revoked ${namePasses(change.ended)}`);

@@ -32,8 +32,7 @@ export function formatMemory(peer: PeerResource): string {
 
 /** Disk usage, as `12.3/29.1 GB` or `29.1/29.1 GB, full`. */
 export function formatDisk({ disk }: PeerResource, paint: Paint): string {
-  // Older agents do not report disk usage.
-  if (disk == null) return '';
+  if (disk === null) return '';
   const taken = formatShare(disk.total_mib - disk.free_mib, disk.total_mib);
   return disk.trouble === null ? taken : paint.red(`${taken}, ${disk.trouble}`);
 }

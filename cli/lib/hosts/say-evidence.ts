@@ -8,16 +8,14 @@ export const FORCE_FLAG = { kind: 'boolean', summary: 'go on even if this host s
 /**
  * The step before every takeover and removal. `--confirm` and `--force` do not skip it.
  * It comes before other warnings, because it may name a way that loses nothing.
- * @param silent the host that is overruled, if any. It gets a general warning from an agent that gathers no evidence
- * @returns whether the agent gathers evidence
+ * @param silent the name of a host that may have been removed. Nobody gathers evidence on it then, so it gets a general warning
  */
 export async function sayEvidence(
   { api, screen }: Pick<Context, 'api' | 'screen'>,
   path: EvidencePath,
-  silent: string | null,
-): Promise<boolean> {
+  silent: string | null = null,
+): Promise<void> {
   const evidence = await orAbsent(api.get(path));
   for (const warning of evidence?.warnings ?? (silent === null ? [] : [mustBeOff(silent)]))
     screen.warn(warning);
-  return evidence !== null;
 }

@@ -61,7 +61,7 @@ export async function shareApp(context: Context, wish: Wish): Promise<void> {
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
       const failure = linkFailure(error, user, again);
-      // The user was added, which is all that an older script asks for.
+      // The user was added, which is all that the command line asks for.
       if (wish.wantsLink) throw failure;
       screen.note([failure.message, failure.hint].filter(Boolean).join('. '));
     }
@@ -116,15 +116,10 @@ function linkFailure(cause: CliError, user: string, again: string): CliError {
   const [message, hint] =
     status === 403
       ? ['Only an admin can create a sign-in link', `If ${user} is new, ask an admin to run ${again}`]
-      : status === 404
-        ? [
-            'This host runs an older agent, which creates no sign-in link here',
-            `If ${user} is new, an admin adds them as a collaborator under People in the dashboard`,
-          ]
-        : [
-            `${user} was added, but has no sign-in link: ${cause.message}`,
-            status === 422 ? cause.hint : `To finish, run ${again}`,
-          ];
+      : [
+          `${user} was added, but has no sign-in link: ${cause.message}`,
+          status === 422 ? cause.hint : `To finish, run ${again}`,
+        ];
   return new CliError(message, { hint, cause, exit: cause.exit });
 }
 

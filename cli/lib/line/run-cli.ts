@@ -143,8 +143,7 @@ async function runCommand(
   } catch (error) {
     // The app may be in another cluster.
     if (error instanceof ApiError) context.screen.sayCluster();
-    const explained = context.site?.explain(error) ?? error;
-    const second = await readAgain(line, explained, !(error instanceof NoAppError), world);
+    const second = await readAgain(line, error, !(error instanceof NoAppError), world);
     if ('status' in second) return second.status;
     const status = printError(second.error, world, context.screen);
     await hintAtTrash(context, error);

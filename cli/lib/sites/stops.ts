@@ -2,7 +2,6 @@ import { stoppedSites } from '../../../src/api/sites/stopped-sites.ts';
 import { CliError } from '../line/cli-error.ts';
 import { ask, confirm } from '../line/confirm.ts';
 import type { Context } from '../line/context.ts';
-import { orAbsent } from '../api/or-absent.ts';
 
 /** A script may have a terminal too, and must still go on. */
 const ASK_MS = 60_000;
@@ -27,9 +26,8 @@ export async function confirmStops(
 
 /** Ends the sentence that asks whether to destroy these apps. Empty if no site runs them. */
 export async function stopsAtSites({ api }: Context, apps: readonly string[]): Promise<string> {
-  // Older agents have no sites.
-  const rollouts = await orAbsent(Promise.all(apps.map((app) => api.get(`/kith/apps/${app}/rollout`))));
-  if (rollouts === null || !rollouts.some(({ sites }) => sites > 0)) return '';
+  const rollouts = await Promise.all(apps.map((app) => api.get(`/kith/apps/${app}/rollout`)));
+  if (!rollouts.some(({ sites }) => sites > 0)) return '';
   const names = new Set(rollouts.flatMap((rollout) => stoppedSites(rollout, { enabled: false })));
   return `, and stops ${apps.length === 1 ? 'it' : 'them'} at ${[...names].join(', ') || 'all its sites'}`;
 }

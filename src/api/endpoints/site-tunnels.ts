@@ -3,8 +3,6 @@ import { json, post } from '../endpoint.ts';
 export type TunnelResource = {
   /** Works once. After `Upgrade: kith-attach`, the connection speaks HTTP to the site's API. Send it no token. */
   readonly url: string;
-  /** The caller is an admin, but the site is too old to treat them as one. */
-  readonly older_site?: boolean;
 };
 
 export const siteTunnelEndpoints = {

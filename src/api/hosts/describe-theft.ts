@@ -1,5 +1,5 @@
 import { namePasses } from '../people/describe-passes.ts';
-import type { StolenHostResource, TheftReportResource, TheftsResource } from './thefts.ts';
+import type { StolenHostResource, TheftReportResource } from './thefts.ts';
 
 export function describeTheft(host: string): string {
   return `This permanently removes ${host}, ends every token and password that was issued through it, and replaces the cluster's keys, certificates and database passwords. Its volumes return from their copies or backups`;
@@ -18,11 +18,6 @@ export function theftNotes({ host, ended, absent_hosts: absent }: TheftReportRes
         `"${name}" is not reachable. It trusts "${host.name}" until it connects to another host. If the thief can reach it, remove it too`,
     ),
   ];
-}
-
-export function upgradeNote({ older_hosts: older }: TheftsResource): string | null {
-  if (older.length === 0) return null;
-  return `Kith replaces no certificate or password until you upgrade or remove ${older.map((name) => `"${name}"`).join(', ')}`;
 }
 
 /** What an interrupted removal has left undone. */

@@ -1,11 +1,9 @@
 import type { PeerId } from '../../ids.ts';
-import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import { FORMAT_WITH_THEFTS } from '../../ledger/format.ts';
 import { issuedBy } from '../../ledger/issued/passes.ts';
 import { exposedSecrets } from '../../ledger/thefts/exposed-secrets.ts';
 import type { View } from '../../ledger/view.ts';
 import { volumesAt } from '../../ledger/volumes/volumes-at.ts';
-import { olderMembers } from '../../upgraded.ts';
+import { NO_OLDER_HOSTS } from '../../previous-release.ts';
 import type { PassResource } from '../people/pass.ts';
 
 export type StolenHostResource = {
@@ -30,7 +28,7 @@ export type TheftsResource = {
   readonly hosts: readonly StolenHostResource[];
   /** What those hosts can read, and is still in use. */
   readonly secrets: readonly ExposedSecretResource[];
-  /** The names of hosts that must upgrade before Kith replaces anything. */
+  /** Always empty. */
   readonly older_hosts: readonly string[];
 };
 
@@ -46,16 +44,11 @@ export type TheftReportResource = {
   readonly absent_hosts: readonly string[];
 };
 
-export function theftsResource(view: View, statuses: readonly PeerStatus[]): TheftsResource {
-  const older = view.thefts?.isReady === false ? olderMembers(statuses, FORMAT_WITH_THEFTS) : [];
+export function theftsResource(view: View): TheftsResource {
   return {
     hosts: [...(view.thefts?.hosts.keys() ?? [])].sort().map((id) => stolenHost(view, id)),
-    secrets: exposedSecrets(view).map((each) =>
-      each.by === 'kith' && older.length > 0
-        ? { ...each, hint: 'Kith waits until all hosts have upgraded' }
-        : each,
-    ),
-    older_hosts: older.map(({ name }) => name),
+    secrets: exposedSecrets(view),
+    ...NO_OLDER_HOSTS,
   };
 }
 

@@ -44,7 +44,7 @@ export type AppOverview = {
   readonly name: string;
   readonly web_url: string;
   readonly local_url?: string;
-  readonly best_url?: string;
+  readonly best_url: string;
   readonly direct_url?: string;
   readonly maintenance: boolean;
   readonly state: AppState;
@@ -87,7 +87,7 @@ export type AppOverview = {
   readonly release: string | null;
   readonly formation: readonly FormationResource[];
   readonly dynos: readonly DynoResource[];
-  /** Present if the app mounts volumes, and all hosts know `skip_entrypoint`. */
+  /** Present if the app mounts volumes. */
   readonly mounts?: readonly TypeMounts[];
   /** The caller's permissions. The token's scopes may allow less. */
   readonly permissions: readonly Permission[];

@@ -10,9 +10,8 @@ export function issuedPath({ kind, name }: Origin): `/kith/issued/${'peers' | 'u
   return `/kith/issued/${kind}s/${encodeURIComponent(name)}`;
 }
 
-/** Older agents send no issuer. */
-export function describeIssuer(issuer: IssuerResource | null | undefined): string {
-  if (issuer == null) return '';
+export function describeIssuer(issuer: IssuerResource | null): string {
+  if (issuer === null) return '';
   const through = `${issuer.user ?? 'unknown'} on ${issuer.peer.name}`;
   if (issuer.with === null) return through;
   const { type, id } = issuer.with;

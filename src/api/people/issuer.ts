@@ -3,7 +3,7 @@ import type { Pass } from '../../ledger/issued/issued-types.ts';
 import type { View } from '../../ledger/view.ts';
 
 export type IssuerResource = {
-  /** Null if a version before 0.3.0 issued it. */
+  /** Null if the ledger does not record it. */
   readonly user: string | null;
   /** What the user had signed in with. Null for the host's socket, or if it is unknown. */
   readonly with: { readonly type: Pass['type']; readonly id: string } | null;

@@ -18,8 +18,8 @@ export type TokenResource = {
 
 export type NewTokenResource = TokenResource & {
   readonly token: string;
-  /** The role of the token's user. Older agents omit it. */
-  readonly role?: Role;
+  /** The role of the token's user. */
+  readonly role: Role;
   readonly warning?: string;
 };
 

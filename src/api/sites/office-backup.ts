@@ -6,11 +6,10 @@ import type { Link } from '../../ledger/sites/site-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { nextTick } from '../../dynos/schedule/schedule.ts';
 import { isoTime } from '../time.ts';
-import { foreignText, BASE_PART } from './base-part.ts';
+import { foreignText } from './base-part.ts';
 import { FAULT_LENGTH_MAX } from './usage-part.ts';
 
 const GRACE_MS = 2 * 3_600_000;
-const OLDER = 'The new box runs an older agent. Install the version of the office there';
 const TIME_MAX = Date.UTC(3000, 0);
 
 export type BackupOrder = {
@@ -81,17 +80,11 @@ export function officeBackup(view: View, link: Link, links: Reports, now: number
   const { isRestoring = false, failure = null } = links.reportOf(link.id, OFFICE_BACKUP_PART) ?? {};
   const at = lastBackupAt(link, links);
   if (!sites.isOn && !isRestoring && at === null) return null;
-  const isOlder =
-    link.pin !== null &&
-    link.replacement?.backupAt != null &&
-    !link.replacement.isEmpty &&
-    links.reportOf(link.id, BASE_PART) !== null &&
-    links.reportOf(link.id, OFFICE_BACKUP_PART) === null;
   const dueAt = at === null ? null : nextTick({ cron: sites.cron ?? cron, zone }, at);
   return {
     last_at: at === null ? null : isoTime(at),
     overdue: sites.isOn && dueAt !== null && dueAt + GRACE_MS < now,
-    restoring: isRestoring || isOlder,
-    failure: isOlder ? OLDER : sites.isOn || isRestoring ? failure : null,
+    restoring: isRestoring,
+    failure: sites.isOn || isRestoring ? failure : null,
   };
 }

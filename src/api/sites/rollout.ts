@@ -55,11 +55,11 @@ export type RolloutResource = {
   readonly to: readonly string[] | null;
   readonly first: readonly string[];
   readonly skip: readonly string[];
-  /** The release on which each held site stays. Older agents omit this field and the next two. */
-  readonly holds?: Readonly<Record<string, string>>;
+  /** The release on which each held site stays. */
+  readonly holds: Readonly<Record<string, string>>;
   /** The sites that are ordered to run the app, and the process types that have dynos there. */
-  readonly ordered_at?: readonly { readonly id: string; readonly name: string }[];
-  readonly process_types?: readonly string[];
+  readonly ordered_at: readonly { readonly id: string; readonly name: string }[];
+  readonly process_types: readonly string[];
   readonly at: string | null;
   readonly wait_seconds: number;
   readonly quantities: Readonly<Record<string, number>>;

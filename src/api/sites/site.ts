@@ -36,8 +36,8 @@ export type SiteResource = {
   readonly problems: readonly SiteProblem[];
   /** At the office: the apps that are deployed to the site, and Kith itself after an upgrade. */
   readonly releases: readonly SiteRelease[];
-  /** Whether the site has this cluster's stack. Older agents omit it. */
-  readonly stack?: SiteStack | null;
+  /** Whether the site has this cluster's stack. */
+  readonly stack: SiteStack | null;
   /** At the office of a backup site, from its last report. */
   readonly backups: SiteBackups | null;
   /** At an office that backs up its sites for apps. */

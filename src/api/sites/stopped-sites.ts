@@ -4,7 +4,7 @@ export type PlanChange = Partial<Pick<RolloutResource, 'to' | 'quantities'>> & {
 
 /** The names of the sites that a change would leave without a web dyno, or without any dyno. */
 export function stoppedSites(
-  { ordered_at: sites = [], process_types: types = [], holds = {} }: RolloutResource,
+  { ordered_at: sites, process_types: types, holds }: RolloutResource,
   { enabled, to, quantities = {} }: PlanChange,
 ): readonly string[] {
   const left = [...types, ...Object.keys(quantities)].filter((type) => quantities[type] !== 0);

@@ -59,7 +59,7 @@ export function newWayWarnings(
   return warnings.length === 0 ? {} : { warnings };
 }
 
-/** Clients warn of privileges by themselves, as they must with older agents. */
+/** Clients warn of privileges by themselves. */
 function rootNotes(view: View, app: App, nameOf: NameOf): readonly string[] {
   const cause = rootApps(view).get(app.id);
   if (cause === undefined || cause.tag === 'privilege') return [];

@@ -4,7 +4,6 @@ import { applyFields, applyKey, applyPiece } from './fold-sites.ts';
 import { SITE_BODIES } from './site-bodies.ts';
 import type { SiteBody, SiteCommand, SiteId } from './site-types.ts';
 import type { Duty } from '../duty.ts';
-import { FORMAT_WITH_SITES } from '../format.ts';
 import type { View } from '../view.ts';
 import { needsLinkKey } from './link-keys.ts';
 import { isHeldBack, linksOf } from './links.ts';
@@ -38,7 +37,7 @@ export const siteArea: Area<SiteBody, SiteCommand> = {
 
 function linkDuties(view: View): readonly Duty[] {
   const links = linksOf(view);
-  const duty = { format: FORMAT_WITH_SITES, needsDisk: true } as const;
+  const duty = { needsDisk: true } as const;
   const dialled = links
     .filter(({ id, side, dialler }) => side === dialler && !isHeldBack(view, id))
     .map(({ id }): Duty => ({ ...duty, kind: 'link', key: `link/${id}` }));

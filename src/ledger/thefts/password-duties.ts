@@ -15,7 +15,6 @@ import {
 import type { Addon } from '../addons/addon-types.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
-import { FORMAT_WITH_THEFTS } from '../format.ts';
 import { HEAD_BYTES, headOf } from '../key-id.ts';
 import type { Sealed } from '../values.ts';
 import type { View } from '../view.ts';
@@ -58,7 +57,6 @@ export function passwordDuties(view: View): readonly Duty[] {
     .map((parts) => ({
       kind: 'passwords',
       key: `passwords/${parts.join('/')}`,
-      format: FORMAT_WITH_THEFTS,
       needsDisk: true,
     }));
 }

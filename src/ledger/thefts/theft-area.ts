@@ -2,7 +2,6 @@ import { z } from 'zod';
 import { anywhere, type Area } from '../area.ts';
 import { name, peer } from '../body-fields.ts';
 import type { Duty } from '../duty.ts';
-import { FORMAT_WITH_THEFTS } from '../format.ts';
 import type { View } from '../view.ts';
 import { dismissSecrets, markReady, reportTheft } from './decide-theft.ts';
 import { mayReplace } from './exposed.ts';
@@ -45,5 +44,5 @@ export const theftArea: Area<TheftBody, TheftCommand> = {
 function theftDuties(view: View): readonly Duty[] {
   if (view.thefts === undefined || mayReplace(view)) return [];
   const key = `theft/${view.thefts.hosts.size}/${view.dataKey}`;
-  return [{ kind: 'theft', key, format: FORMAT_WITH_THEFTS, needsDisk: true }];
+  return [{ kind: 'theft', key, needsDisk: true }];
 }

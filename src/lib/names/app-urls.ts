@@ -7,7 +7,7 @@ export type AppUrls = {
   readonly best_url?: string | undefined;
 };
 
-/** The URL to show first. An agent below format 13 sends no `best_url`. */
+/** The URL to show first. */
 export function urlToOpen(app: AppUrls): string {
   return app.best_url === undefined || isUnannounced(app) ? defaultUrl(app) : app.best_url;
 }

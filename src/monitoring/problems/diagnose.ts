@@ -66,7 +66,7 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...twins.pairs.map(([original, copy]) => problem('peer_copied', { original, copy })),
     ...vitalProblems(sight),
     ...hostProblems(view, statuses),
-    ...theftProblems(view, statuses),
+    ...theftProblems(view),
     ...examinedProblems(view, statuses, examinations),
     ...runtimeProblems(view, hostRuntimes(view, statuses)),
     ...addressProblems(view, statuses),

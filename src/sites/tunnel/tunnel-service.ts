@@ -17,14 +17,11 @@ const officeUser = z.object({
 /** A user of the office, with their rights on one of its apps. A site ignores the rights that it does not know. */
 export type OfficeUser = Readonly<z.infer<typeof officeUser>>;
 
-/**
- * After the reply, the channel is an HTTP connection to the site's API. The office passes it on unread.
- * A site before format 20 omits `knowsAdmins`, and gives admins fewer rights.
- */
-export const tunnelService: LinkService<OfficeUser, { readonly knowsAdmins?: boolean | undefined }> = {
+/** After the reply, the channel is an HTTP connection to the site's API. The office passes it on unread. */
+export const tunnelService: LinkService<OfficeUser, object> = {
   name: 'api',
   answeredBy: 'site',
   purposes: ['apps'],
   request: officeUser,
-  reply: z.object({ knowsAdmins: z.boolean().optional() }),
+  reply: z.looseObject({}),
 };

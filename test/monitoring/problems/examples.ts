@@ -61,7 +61,7 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
   issuer_removed: { origin: { kind: 'peer', name: 'ash' }, passes: '2 tokens of ada@example.com' },
   revoked_invite_used: { host: 'ash' },
   theft_unfinished: { name: 'ash', what: 'A token of the stolen host "ash" still works' },
-  secrets_not_replaced: { names: ["the cluster's certificate authority"], obstacle: null },
+  secrets_not_replaced: { names: ["the cluster's certificate authority"] },
   secrets_exposed: { names: ['the config var API_KEY of "blog"', 'the password of ada@example.com'] },
   site_away: { names: ['leeds'] },
   office_no_backup: {},

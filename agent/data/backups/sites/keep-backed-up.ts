@@ -17,7 +17,6 @@ import { isOfficeTarget, officeTarget } from '../../../../src/ledger/backups/bac
 import type { BackupSchedule } from '../../../../src/ledger/backups/backup-types.ts';
 import { repositoryName } from '../../../../src/ledger/backups/schedule-names.ts';
 import type { Duty } from '../../../../src/ledger/duty.ts';
-import { FORMAT_WITH_SITE_REPAIRS } from '../../../../src/ledger/format.ts';
 import { findLink } from '../../../../src/ledger/sites/links.ts';
 import type { SiteId } from '../../../../src/ledger/sites/site-types.ts';
 import { localAppsOf } from '../../../../src/ledger/ordered-apps/local-app.ts';
@@ -28,7 +27,6 @@ import {
   officeScheduleId,
   outlineOf,
 } from '../../../../src/data/backup-sites/office-schedule.ts';
-import { mustHaveUpgraded } from '../../../../src/upgraded.ts';
 import { BY_KITH } from '../../../lib/by-kith.ts';
 import { UNTIL_STUCK } from '../../../lib/chores/chore-types.ts';
 import type { Chores } from '../../../lib/chores/chores.ts';
@@ -191,7 +189,6 @@ class Keeper {
     const fields = ['cron', 'zone', 'keep', 'repository', 'isEnded'] as const;
     if (outline === this.#outline && fields.every((field) => before?.[field] === schedule[field])) return;
     if (before?.isEnded !== false) {
-      mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_SITE_REPAIRS, 'backups at the office');
       // An archive would stop the apps, and send everything each time.
       const obstacle = await backups.whyNoRestic(schedule);
       if (obstacle !== null) throw new PlatformError('unavailable', obstacle);

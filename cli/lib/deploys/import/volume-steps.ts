@@ -40,13 +40,12 @@ export function volumeSteps(move: Move): readonly Step[] {
             peer: await volumeHost(move),
             ...(links && { links: [...links] }),
           }));
-        // An older agent ignores the field.
         const missing = links?.find((link) => here.links?.includes(link) !== true);
         if (missing !== undefined) {
           throw new CliError(
             `The volume "${name}" here lacks the link "${missing}", so the app would not find its database`,
             {
-              hint: `Upgrade this cluster if it is older than the source. Then run \`kith volumes:destroy ${name} -a ${state.name}\`, and import again`,
+              hint: `Run \`kith volumes:destroy ${name} -a ${state.name}\`, and import again`,
             },
           );
         }

@@ -107,18 +107,10 @@ async function build(checkout: string, dist: string): Promise<void> {
 
 /** Any version of Kith may copy the installation again, and then looks for every dependency that it lists. */
 function withNeeded(manifest: Manifest, home: string): Manifest {
-  const dist = join(home, 'dist');
   // Without bundles, Kith runs from its sources, which import the checkout's other libraries too.
   const libraries = join(home, 'scripts', 'libraries');
-  if (existsSync(libraries))
-    return {
-      ...manifest,
-      dependencies: { ...manifest.dependencies, ...readManifest(libraries).dependencies },
-    };
-  const { needs } = existsSync(dist) ? readManifest(dist) : {};
-  if (needs === undefined) return manifest;
-  const kept = Object.entries(manifest.dependencies ?? {}).filter(([name]) => needs.includes(name));
-  return { ...manifest, dependencies: Object.fromEntries(kept) };
+  if (!existsSync(libraries)) return manifest;
+  return { ...manifest, dependencies: { ...manifest.dependencies, ...readManifest(libraries).dependencies } };
 }
 
 function copyPackage(from: string, to: string, unused: RegExp): void {

@@ -9,8 +9,6 @@ export type ModuleSource = { readonly folder: string } | { readonly spec: string
 
 export type Versions = Readonly<Record<string, string>>;
 export type Manifest = {
-  /** In `dist/package.json` of some older builds: the only dependencies that they need. */
-  readonly needs?: readonly string[];
   readonly dependencies?: Versions;
   readonly optionalDependencies?: Versions;
   readonly peerDependencies?: Versions;

@@ -1,4 +1,4 @@
-import { unfinishedNote, upgradeNote } from '../../../../src/api/hosts/describe-theft.ts';
+import { unfinishedNote } from '../../../../src/api/hosts/describe-theft.ts';
 import type { TheftsResource } from '../../../../src/api/hosts/thefts.ts';
 import { onOneLine } from '../../../../src/lib/text/visible-text.ts';
 import type { Screen } from '../../print/screen.ts';
@@ -23,8 +23,6 @@ export function printExposed(screen: Screen, thefts: TheftsResource): void {
     for (const [hint, alike] of Map.groupBy(secrets, (each) => each.hint))
       screen.lines([...alike.map(({ id, name }) => `${id}  ${onOneLine(name)}`), `  ${hint}`, '']);
   }
-  const note = upgradeNote(thefts);
-  if (note !== null) screen.warn(note);
   if (thefts.secrets.some(({ by }) => by === 'owner'))
     screen.line(
       '`kith exposed` shows what is left. If an entry is already handled or is not secret, run `kith exposed:dismiss ID`.',

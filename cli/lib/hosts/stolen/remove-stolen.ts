@@ -25,15 +25,10 @@ export async function removeStolen(
   confirmed: string | undefined,
 ): Promise<void> {
   const { screen, world } = context;
-  if ((await orAbsent(context.api.get('/kith/thefts'))) === null) {
-    throw new CliError('--stolen needs an agent with Kith 0.3.0 or later', {
-      hint: 'Remove the host without --stolen now, run `kith upgrade PACKAGE`, and then repeat this command',
-    });
-  }
   const known = await orAbsent(context.api.get(peerPath(asked.peer)));
   const name = known?.name ?? asked.peer;
   for (const volume of known?.volumes ?? []) await warnOfLosses(context, volume);
-  if (known !== null) await sayEvidence(context, `/kith/peers/${known.id}/evidence?step=removal`, null);
+  if (known !== null) await sayEvidence(context, `/kith/peers/${known.id}/evidence?step=removal`);
   await confirm(world, name, confirmed, describeTheft(name));
   const report = await endAccess(context, asked, name);
   const { notes, failures } = await recoverHost(
@@ -98,8 +93,7 @@ function untilReplaced({ api, screen }: Context, withinMs: number): Promise<Thef
     async (update) => {
       for (;;) {
         const thefts = await api.get('/kith/thefts');
-        if (countUnreplaced(thefts) === 0 || thefts.older_hosts.length > 0 || performance.now() >= deadline)
-          return thefts;
+        if (countUnreplaced(thefts) === 0 || performance.now() >= deadline) return thefts;
         update(`${countUnreplaced(thefts)} left`);
         await sleep(POLL_MS);
       }

@@ -1,12 +1,11 @@
-import { unfinishedNote, upgradeNote } from '../../../api/hosts/describe-theft.ts';
+import { unfinishedNote } from '../../../api/hosts/describe-theft.ts';
 import { theftsResource } from '../../../api/hosts/thefts.ts';
-import type { PeerStatus } from '../../../interfaces/local-peer.ts';
 import type { View } from '../../../ledger/view.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
 
-export function theftProblems(view: View, statuses: readonly PeerStatus[]): readonly Problem[] {
-  const thefts = theftsResource(view, statuses);
+export function theftProblems(view: View): readonly Problem[] {
+  const thefts = theftsResource(view);
   const namesFor = (who: 'kith' | 'owner'): readonly string[] =>
     thefts.secrets.filter(({ by }) => by === who).map(({ name }) => name);
   const [kiths, owners] = [namesFor('kith'), namesFor('owner')];
@@ -15,9 +14,7 @@ export function theftProblems(view: View, statuses: readonly PeerStatus[]): read
       const what = unfinishedNote(host);
       return what === null ? [] : [problem('theft_unfinished', { name: host.name, what })];
     }),
-    ...(kiths.length > 0
-      ? [problem('secrets_not_replaced', { names: kiths, obstacle: upgradeNote(thefts) })]
-      : []),
+    ...(kiths.length > 0 ? [problem('secrets_not_replaced', { names: kiths })] : []),
     ...(owners.length > 0 ? [problem('secrets_exposed', { names: owners })] : []),
   ];
 }

@@ -108,11 +108,11 @@ export const HOST_KINDS = {
     subject: 'cluster',
     severity: 'error',
     alarm: CLUSTER_ALARM,
-    describe: ({ names, obstacle }: Secrets & { readonly obstacle: string | null }) => ({
+    describe: ({ names }: Secrets) => ({
       about: 'theft',
       what: 'Kith has not yet replaced all secrets of a stolen host',
       why: listSome(names, SECRETS_NAMED_MAX),
-      hint: obstacle ?? 'See what it waits for with `kith exposed`',
+      hint: 'See what it waits for with `kith exposed`',
     }),
   },
   secrets_exposed: {

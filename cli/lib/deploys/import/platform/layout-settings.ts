@@ -2,7 +2,7 @@ import { folderVariableOf } from '../../../../../src/deploys/builds/layout/folde
 import type { Layout } from '../../../../../src/ledger/apps/layout.ts';
 import type { SourceApp, SourceSetting } from '../source.ts';
 
-/** Optional, because older agents lack the setting, and the import's own build works without it. */
+/** Optional, because the import's own build works without it. */
 export function layoutSettings(body: Partial<Layout>): readonly SourceSetting[] {
   if (Object.values(body).every((value) => value === null || value.length === 0)) return [];
   return [
