@@ -35,12 +35,9 @@ export const IMAGE_MARKS = { followsDocker: true } as const;
 // Routers and alarms
 
 // Fields of the API
-<<<<<<< Updated upstream
-=======
 
 /** The command of 0.24.0 fails on a list of thefts without it. */
 export const NO_OLDER_HOSTS = { older_hosts: [] } as const;
 
 /** Without it, an office tells its admins that the site is too old to treat them as admins. */
 export const TUNNEL_REPLY = { knowsAdmins: true } as const;
->>>>>>> Stashed changes

@@ -73,10 +73,6 @@ export async function createApp(
   team: string | null,
 ): Promise<Reply<AppResource>> {
   if (name != null) mustNotTakeName(request, name);
-<<<<<<< Updated upstream
-=======
-  const isInternal = internal_routing === true;
->>>>>>> Stashed changes
   const app = request.freshId('app') as AppId;
   const fallbackName = freshAppName();
   const ops = await request.command({
