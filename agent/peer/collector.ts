@@ -20,9 +20,7 @@ import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 import { comingEnds, dueEnds } from '../../src/ledger/apps/trash/due-ends.ts';
 import type { AppEnd } from '../../src/ledger/apps/trash/trash-types.ts';
-import { haveUpgraded } from '../../src/upgraded.ts';
 import { imagesToReturnTo } from '../../src/ledger/cluster/stack-image.ts';
-import { FORMAT_WITH_PATCHES } from '../../src/ledger/format.ts';
 
 const COLLECT_EVERY_MS = 10 * 60_000;
 const OWN_WORK = { kind: 'collect', key: 'slugs and images' } as const;
@@ -122,8 +120,7 @@ export class Collector {
     this.#readings = readings;
     this.#trashTime = trashTime(trashDates(loop.state.fold.view), ages, now);
     this.#dueEnds = dueEnds(loop.state.fold, ages, now);
-    const hasOlderAgents = !haveUpgraded(this.#parts.peers(), FORMAT_WITH_PATCHES);
-    const inReach = blobsInReach(loop.state.fold.view, this.#trashTime, undefined, hasOlderAgents);
+    const inReach = blobsInReach(loop.state.fold.view, this.#trashTime);
     const stacks =
       runtime.kind === 'docker' ? newestHeldImages(loop.state.fold.view, (id) => blobs.has(id)) : [];
     // Dynos start on these until the newest ones fit.

@@ -2,9 +2,7 @@ import { leftovers, type Leftover } from '../../src/data/backups/review-backups.
 import type { Backups } from '../../src/interfaces/backups.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { hostOfTarget, locationOfRun } from '../../src/ledger/backups/describe-backup.ts';
-import { FORMAT_WITH_PATCHES } from '../../src/ledger/format.ts';
 import { isRehearsal } from '../../src/ledger/settings/standing.ts';
-import { haveUpgraded } from '../../src/upgraded.ts';
 import { BY_KITH } from '../lib/by-kith.ts';
 import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
@@ -28,7 +26,7 @@ export function endApps(parts: Parts): void {
     name: 'delete what is left of destroyed apps',
     withinMs: UNTIL_STUCK,
     async run(signal) {
-      const ends = haveUpgraded(localPeer.peers(), FORMAT_WITH_PATCHES) ? collector.dueEnds : [];
+      const ends = collector.dueEnds;
       for (let at = 0; at < ends.length; at += ENDS_PER_WRITE)
         await localPeer.command({ type: 'app.end', ends: ends.slice(at, at + ENDS_PER_WRITE) }, BY_KITH);
       const failures = new Map<string, unknown>();

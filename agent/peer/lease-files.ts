@@ -14,9 +14,6 @@ import { rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { DynoId } from '../../src/ids.ts';
 import { textOrEmpty } from '../lib/files/text-or-empty.ts';
-import { LEASE_MS } from '../../src/dynos/leases/lease.ts';
-import { uptimeOf } from '../../src/step.ts';
-import { now } from './clock.ts';
 import { leaseClock } from './lease-clock.ts';
 
 /** The installed service's `RuntimeDirectory`. */
@@ -51,7 +48,7 @@ export class LeaseFiles {
     // O_CREAT waits for a frozen disk, even if the link leads elsewhere.
     const file = openSync(this.path(dyno), constants.O_WRONLY | (isNew ? constants.O_CREAT : 0));
     try {
-      const until = textOf(untilUptimeMs);
+      const until = untilUptimeMs === Infinity ? NO_END : Math.floor(untilUptimeMs);
       fchmodSync(file, 0o644);
       const line = `${until} ${until}\n`;
       const { originMs } = leaseClock();
@@ -107,15 +104,6 @@ export class LeaseFiles {
       // /run is full or read-only, so the file goes to the disk.
     }
   }
-}
-
-/**
- * An agent from before format 17 never shortens a lease, so it must not trust a long one after a rollback. Bash computes
- * these terms, whereas that agent reads them as unknown, and replaces the dyno.
- */
-function textOf(untilUptimeMs: number): string {
-  if (untilUptimeMs === Infinity) return NO_END;
-  return `${Math.floor(untilUptimeMs)}${untilUptimeMs > uptimeOf(now()) + LEASE_MS ? '+0' : ''}`;
 }
 
 /**

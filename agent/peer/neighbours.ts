@@ -5,7 +5,7 @@
  * own progress. The API asks the near peers before it answers. A starting agent asks before it is ready, and then waits
  * until it has heard as much as they have.
  *
- * No wait ends in an error, and nothing is promised about disks. Older agents lack the service, and refuse at once.
+ * No wait ends in an error, and nothing is promised about disks.
  */
 
 import { z } from 'zod';
@@ -23,7 +23,6 @@ import type { PeerService } from '../lib/peer-service/service.ts';
 import { Changes } from '../lib/waiting/changes.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
-import { FORMAT_WITH_PROGRESS } from '../../src/ledger/format.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 
 /** About as long as it takes to find that a silent host is down. */
@@ -184,9 +183,9 @@ export async function catchUp(
   { loop, mesh }: Pick<NeighboursParts, 'loop' | 'mesh'>,
   signal: AbortSignal,
 ): Promise<readonly PeerStatus[]> {
-  const answers = async ({ peer, verdict, facts }: PeerStatus): Promise<boolean> => {
+  const answers = async ({ peer, verdict }: PeerStatus): Promise<boolean> => {
     if (verdict !== 'alive') return false;
-    if (peer === mesh.self || (facts !== null && (facts.format ?? 1) < FORMAT_WITH_PROGRESS)) return true;
+    if (peer === mesh.self) return true;
     const options = { withinMs: ASK_MS, signal: AbortSignal.any([signal]) };
     const goal = await askPeer(mesh, peer, progressService, { vector: {}, facts: {} }, options).catch(
       () => null,

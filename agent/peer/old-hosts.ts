@@ -7,7 +7,6 @@ import type { PeerId, VolumeId } from '../../src/ids.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { OldHosts, SignsOfLife, Stop, StopOutcome } from '../../src/interfaces/old-hosts.ts';
 import type { StopOrders } from '../../src/interfaces/router.ts';
-import { FORMAT_WITH_FALLBACKS } from '../../src/ledger/format.ts';
 import { IDS_MAX, type StopOrder, type StopScope, MEET_MS } from '../../src/network/routing/stop-request.ts';
 import {
   boundBy,
@@ -29,7 +28,7 @@ import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 
 /** After a start, live agents connect within this time, and their routers need not be asked. */
 const CONNECT_MS = 1_000;
-/** An older router never confirms an order. */
+/** A router that does not know this host never confirms an order. */
 const TRIES_MAX = 20;
 const ASK_SENDER_MS = 2_000;
 const REPORT_MS = 10_000;
@@ -171,12 +170,7 @@ export class AgentOldHosts implements OldHosts {
 
   #others(): readonly PeerStatus[] {
     const { state, mesh } = this.#parts;
-    return peerStatusesIn(state()).filter(
-      (each) =>
-        each.peer !== mesh.self &&
-        each.verdict === 'alive' &&
-        (each.facts?.format ?? 0) >= FORMAT_WITH_FALLBACKS,
-    );
+    return peerStatusesIn(state()).filter((each) => each.peer !== mesh.self && each.verdict === 'alive');
   }
 
   /** A router does not know a host that joined after its agent died, so the oldest live member then asks instead. */

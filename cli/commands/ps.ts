@@ -46,8 +46,7 @@ export default defineCommand({
       usageOf(api, app),
       screen.isJson ? [] : serversOf(api, app),
       screen.isJson ? [] : newestReleases(api, `/apps/${path}`, VERDICT_RELEASES).catch(() => []),
-      // Older agents keep none.
-      screen.isJson ? [] : api.get(`/kith/apps/${path}/crashes`).catch(() => []),
+      screen.isJson ? [] : api.get(`/kith/apps/${path}/crashes`),
       warnOfUnaskedHosts(context, UNASKED),
     ]);
     const shown = dynos.filter(({ type }) => wanted(type));

@@ -13,7 +13,7 @@ export interface Metrics {
     apps: readonly AppId[],
     options?: { readonly wantsPeaks: boolean },
   ): Promise<ReadonlyMap<PeerId, Samples>>;
-  /** Requests by page and client. Also omits older agents. */
+  /** Requests by page and client. */
   traffic(app: AppId): Promise<ReadonlyMap<PeerId, Traffic>>;
   /** Whether each app that serves fails or is slow. */
   errorRates(): Promise<ReadonlyMap<AppId, ErrorRate>>;

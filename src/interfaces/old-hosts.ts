@@ -4,7 +4,7 @@ import type { AppId, PeerId, VolumeId } from '../ids.ts';
 export type SignsOfLife = {
   /** Its router answers. */
   readonly isOn: boolean;
-  /** The router takes orders to stop dynos. An older one does not. */
+  /** The router takes orders to stop dynos. One that does not know this host does not. */
   readonly obeys: boolean;
   /** The apps that still have dynos there. */
   readonly apps: readonly AppId[];

@@ -40,13 +40,13 @@ export interface RouterHandle extends AsyncDisposable {
   readonly httpPort: number;
   /** An optional second port that behaves like `httpPort`. */
   readonly httpsPort: number | null;
-  /** Empty until the router reports. Older routers never do. */
+  /** Empty until the router reports. */
   readonly webPorts: WebPortReport;
   /** Mutual TLS listener for other peers' routers. */
   readonly proxyPort: number;
   /** The untrusted proxy last seen on this host or in a private network. */
   readonly untrustedProxy: UntrustedProxy | null;
-  /** Null until the router reports on its published ports. Older routers never do. */
+  /** Null until the router reports on its published ports. */
   readonly published: PublishedReport | null;
   /** Calls `handler` after each report on `published`. */
   onPublished(handler: () => void): void;
@@ -59,9 +59,9 @@ export interface RouterHandle extends AsyncDisposable {
   setTable(table: RouteTable): Promise<void>;
   /** Sets the TLS certificates. They are sent again if the router restarts. */
   setCerts(table: CertTable): void;
-  /** Sets the apps' maintenance and error pages. Older routers ignore them. */
+  /** Sets the apps' maintenance and error pages. */
   setPages(table: PageTable): void;
-  /** The requests counted so far. Null if the router does not answer in time. Older routers never do. */
+  /** The requests counted so far. Null if the router does not answer in time. */
   counts(): Promise<RouterCounts | null>;
   onLog(handler: (log: RouterLog) => void): void;
   /** Reports log lines that were dropped because the agent was down or slow. */
@@ -72,7 +72,7 @@ export interface RouterHandle extends AsyncDisposable {
   onStrayBytes(handler: (app: AppId) => void): void;
   /** A connection to this dyno was refused or timed out. */
   onSuspect(handler: (dyno: DynoId, peer: PeerId) => void): void;
-  /** Calls `handler` with the latest report, if any, and after each change. Older routers send no reports. */
+  /** Calls `handler` with the latest report, if any, and after each change. */
   onPorts(handler: (report: PortReport) => void): void;
   /** Calls `handler` after `webPorts` has changed. */
   onWebPorts(handler: () => void): void;

@@ -40,7 +40,7 @@ export type DynoSpec = {
   /** Sidecars may join the dyno's network. One of them may be what opens $PORT, so the runtime does not wait for that. */
   readonly isLender?: true;
   /** The dyno whose network this sidecar joins. See `TunnelFacts`. */
-  readonly lender?: { readonly dyno: DynoId; readonly isChecked: boolean; readonly isStrict?: boolean };
+  readonly lender?: { readonly dyno: DynoId; readonly isChecked: boolean };
   /** Folders that outlive the dyno. */
   readonly volumes: readonly VolumeMount[];
   /** Devices of the host, or folders of them, that the dyno may open under the same paths. */

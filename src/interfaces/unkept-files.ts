@@ -39,7 +39,7 @@ export type Writer = { readonly peer: PeerId; readonly dyno: DynoId; readonly in
 
 /** Data that dynos on any host have outside their volumes. */
 export interface UnkeptFiles {
-  /** Looks into the app's dynos now. For a host that is slow or older, its facts count. Never rejects. */
+  /** Looks into the app's dynos now. For a host that is slow, its facts count. Never rejects. */
   look(app: AppId, withinMs?: number): Promise<readonly UnkeptDyno[]>;
   /** What happens to the data of the formation's dynos that ran `agoMs` ago. Leaves out slow hosts, and never rejects. */
   fates(app: AppId, agoMs: number): Promise<readonly DynoFate[]>;

@@ -33,7 +33,7 @@ export interface Volumes {
   restoreBackup(ref: VolumeRef, archive: BlobId): Promise<void>;
   /** Rejects with `unavailable` if the volume's peer does not respond. */
   status(ref: VolumeRef): Promise<VolumeStatus>;
-  /** Whether the volume's folder is on its peer. Rejects if that peer is silent or older than format 20. */
+  /** Whether the volume's folder is on its peer. Rejects if that peer is silent. */
   hasFiles(ref: VolumeRef): Promise<boolean>;
   /** The restores on all peers that answer. */
   runningRestores(): Promise<readonly RunningRestore[]>;

@@ -114,7 +114,7 @@ test('a sidecar has no direct route while a VPN with its own routing table recon
 
 test('a sidecar waits for the tunnel of a VPN whose health check passed too early', async () => {
   const vpn = await start(`until [ -e /tmp/go ]; do sleep 0.1; done; ${VPN}`, NET_ADMIN, { isLender: true });
-  const lender = { dyno: vpn, isChecked: true, isStrict: true };
+  const lender = { dyno: vpn, isChecked: true };
   const route = 'busybox ip route get 203.0.113.9';
   const waiting = start(route, SIDECAR, { lender });
   const direct = await start(route, { ...SIDECAR, needsTunnel: false }, { lender });

@@ -126,7 +126,7 @@ test('agents on the same host find each other over loopback', () => {
   expect(known(a, b)).toEqual(['10.0.0.1', '127.0.0.1']);
 });
 
-test('stores the address book in the format of older agents, with dates in a separate record', () => {
+test('stores the address book with dates in a separate record', () => {
   const [a, b] = pair();
   const book = new Map([[b.id, [{ addr: '/ip4/10.0.0.2/tcp/6001', workedAt: 5 }]]]);
   const { addresses, addressDates } = addressRecords(book);

@@ -33,8 +33,6 @@ test('a lease without an end holds until it gets one, or its file is removed', a
     files.extend(dyno, until);
     expect([files.read(dyno), holds()]).toEqual([until, until === Infinity]);
   }
-  // An older agent must not take it for a lease that the majority has granted.
-  expect(Number(readFileSync(env.LEASE, 'utf8').split(' ')[0])).toBeNaN();
   await files.remove(dyno);
   expect(holds()).toBe(false);
 });

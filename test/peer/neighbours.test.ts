@@ -12,7 +12,7 @@ beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] 
 afterEach(() => void vi.useRealTimers());
 
 /** Two members that know each other's addresses. Ops travel only with `deliver`, and facts only with `gossip`. */
-function pair({ isLinked = true, isOlder = false } = {}) {
+function pair({ isLinked = true } = {}) {
   const ops = foundingOps(2);
   const network = new MemoryNetwork();
   const changes = new Changes();
@@ -30,7 +30,7 @@ function pair({ isLinked = true, isOlder = false } = {}) {
       routed: () => router.served,
       closing: closing.signal,
     });
-    if (!isOlder) neighbours.serve();
+    neighbours.serve();
     return { loop, mesh, keys, router, neighbours };
   };
   const [ash, birch] = [host(1), host(2)];
@@ -153,8 +153,8 @@ test('a host counts again if it catches up only after its question has ended', a
   expect(await ends(ash.neighbours.share('all'))).toBe(false);
 });
 
-test.each(['distant', 'older', 'unlinked'])('does not wait for a host that is %s', async (kind) => {
-  const { ash, write } = pair({ isOlder: kind === 'older', isLinked: kind !== 'unlinked' });
+test.each(['distant', 'unlinked'])('does not wait for a host that is %s', async (kind) => {
+  const { ash, write } = pair({ isLinked: kind !== 'unlinked' });
   if (kind === 'distant') ash.mesh.useDistances(() => 80);
   write();
   expect(await ends(ash.neighbours.share('all'))).toBe(true);

@@ -156,7 +156,7 @@ test('dynos whose ports are all closed restart', () => {
   stage.until('none is routed', () => routed().length === 0, 12_000);
 });
 
-test('a dyno keeps serving beside one that restarts, as on an older agent', () => {
+test('a dyno keeps serving beside one that restarts', () => {
   const { stage, routed, sicken } = live(2, 2);
   const old = routed();
   stage.peer(1).runtime.health.fault = 'closed';

@@ -83,7 +83,6 @@ test('the image that built a slug leaves disks and backups once the app runs on 
   expect(neededBlobs(peer.view)).toContain(blobId('a'));
   stand(peer, { proven: image('b') });
   expect(neededBlobs(peer.view)).toEqual(new Set(['one', 'code', 'node', 'b'].map(blobId)));
-  expect(blobsInReach(peer.view, 0, undefined, true), 'with older agents').toContain(blobId('a'));
   expect(missingBlobs(peer.view, (blob) => blob === blobId('a'), true)).toEqual([]);
   expect(missingBlobs(peer.view, (blob) => blob === blobId('b'), false)).toHaveLength(1);
 });

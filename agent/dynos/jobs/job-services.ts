@@ -44,7 +44,7 @@ export const jobsService: PeerService<JobsMessage> = {
       t: z.literal('record'),
       job: jobId,
       record: recordShape,
-      reaches: z.array(peer).exactOptional(),
+      reaches: z.array(peer),
     }),
   ]),
   reply: anyReply,

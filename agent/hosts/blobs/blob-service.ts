@@ -6,11 +6,11 @@ import { blobIdShape } from '../../lib/peer-service/shapes.ts';
 export type BlobRequest = {
   readonly id: BlobId;
   readonly offset: number;
-  /** Exclusive. Agents before format 5 ignore it and send until the channel closes. */
+  /** Exclusive. */
   readonly end?: number;
   /** Asks the peer to verify its copy in the background, and to remove it if it is damaged. */
   readonly check?: boolean;
-  /** Asks the peer to give way on the link. Agents before 0.17.0 ignore it. */
+  /** Asks the peer to give way on the link. */
   readonly isPaced?: boolean;
 };
 export type BlobReply = { readonly size: number };

@@ -13,12 +13,12 @@ import type { Chores } from '../../lib/chores/chores.ts';
 const CALL_MS = 3_000;
 const RETRY_MS = 2_000;
 
-/** `stolen` has the stolen hosts that the asking peer has heard of. Agents below format 14 leave it out. */
-type KeysRequest = { readonly stolen?: readonly string[] | undefined };
+/** `stolen` has the stolen hosts that the asking peer has heard of. */
+type KeysRequest = { readonly stolen: readonly string[] };
 
 export const dataKeysService: PeerService<KeysRequest, z.infer<typeof keysShape>> = {
   name: 'data-keys',
-  request: z.object({ stolen: z.array(z.string()).optional() }),
+  request: z.object({ stolen: z.array(z.string()) }),
   reply: keysShape,
 };
 
@@ -40,7 +40,7 @@ export function openKeyExchange(parts: KeyExchangeParts): void {
     if (members.get(from)?.state !== 'member') return {};
     // A peer that has not heard of a theft yet would pass the new key on to the thief.
     const mayHave = (id: string): boolean =>
-      (thefts?.keys.get(id) ?? []).every((host) => stolen?.includes(host) !== false);
+      (thefts?.keys.get(id) ?? []).every((host) => stolen.includes(host));
     return Object.fromEntries(Object.entries(keys.export()).filter(([id]) => mayHave(id)));
   });
   chores.keep({

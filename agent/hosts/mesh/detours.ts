@@ -31,7 +31,7 @@ export type DetoursState = {
   readonly members: ReadonlySet<PeerId>;
   /** Members without any link. */
   readonly lost: ReadonlyMap<PeerId, Lost>;
-  /** Directly linked members that can relay. Older agents cannot. */
+  /** Directly linked members that can relay. */
   readonly relays: ReadonlySet<PeerId>;
 };
 

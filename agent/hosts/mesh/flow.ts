@@ -21,8 +21,7 @@ const CLOSE_MS = 10_000;
 
 /**
  * A byte stream with reliable backpressure on top of a libp2p stream. libp2p's `for await` buffers without limit.
- * In older agents, `onDrain()` also resolves only once, and `pause()` inside a handler is undone.
- * The receiver is therefore never paused. Instead, the sender spends credit (initially `windowBytes`), and the receiver
+ * The receiver is never paused. Instead, the sender spends credit (initially `windowBytes`), and the receiver
  * returns it as it consumes data. Each side finishes with an `end` frame and leaves the stream open, because it must
  * still return credit.
  *

@@ -55,7 +55,7 @@ export class Standing {
         handler.take(peer, await readProof(channel));
       });
     } catch (err) {
-      // Older agents do not support this protocol. Other failures are retried on the next dial.
+      // The next dial tries again.
       this.#log.debug({ peer, err }, 'membership check failed');
     }
   }

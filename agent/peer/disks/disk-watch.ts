@@ -104,7 +104,7 @@ export class DiskWatch {
     return error;
   }
 
-  /** `disk_full` is the only code that makes older agents skip this peer. */
+  /** `disk_full` makes a peer that asks for a turn write without one. */
   #errorOf(trouble: DiskTrouble): ErrorRecord {
     const found = `Cannot write: the disk of "${this.#host}" is ${trouble}`;
     if (trouble === 'full')

@@ -13,7 +13,6 @@ import {
 import { PlatformError } from '../../../src/errors.ts';
 import { areNear, placesOf } from '../../../src/hosts/nearness/places.ts';
 import type { PeerId } from '../../../src/ids.ts';
-import { FORMAT_WITH_KNOCKS } from '../../../src/ledger/format.ts';
 import { DASHBOARD_NAME } from '../../../src/lib/names/local-name.ts';
 import { parseMessage } from '../../../src/network/local-names/messages.ts';
 import { isOn } from '../../../src/peer/local-wish.ts';
@@ -40,14 +39,10 @@ export async function askToKnock(
   const peers = localPeer.peers();
   const others = peers.filter(({ peer }) => peer !== localPeer.self);
   const alive = others.filter(({ verdict }) => verdict === 'alive');
-  const able = alive.filter(({ facts }) => (facts?.format ?? 1) >= FORMAT_WITH_KNOCKS);
-  const near = able.find(({ peer }) => areNear(placesOf(peers), peer, localPeer.self));
-  const other = near ?? able[0];
+  const near = alive.find(({ peer }) => areNear(placesOf(peers), peer, localPeer.self));
+  const other = near ?? alive[0];
   if (other === undefined) {
-    const why =
-      others.length === 0
-        ? 'The cluster has one host'
-        : `No other host ${alive.length === 0 ? 'is up' : 'has this version of Kith'}`;
+    const why = others.length === 0 ? 'The cluster has one host' : 'No other host is up';
     return [PORTS, NAME].map((title) => ({ title, ms: 0, ...skipped(why) }));
   }
   const ask = (request: KnockRequest): Promise<KnockReply> =>

@@ -12,7 +12,6 @@ import { findPrivileges, parsePrivileges, PRIVILEGE_SETTINGS, showPrivilege } fr
 import { normalExtraHost } from '../../../src/ledger/containers/extra-hosts.ts';
 import { equalsRoot } from '../../../src/ledger/ways/equals-root.ts';
 import { printWarnings } from '../print/print-warnings.ts';
-import { limitsIn } from './limits.ts';
 
 type Setting = Exclude<keyof ContainerChange, 'files' | 'privileges'>;
 type Tools = { readonly api: Client; readonly screen: Screen };
@@ -38,8 +37,6 @@ export async function changeContainer(
   warnOfRoot(screen, change.privileges ?? []);
   printWarnings(screen, reply);
   for (const note of reply.notes ?? []) screen.warn(note);
-  if (reply.sized === undefined && limitsIn(change, null) !== null)
-    screen.warn('This peer runs an older version of Kith, which ignores these limits');
   if (reply.restarts === true) await warnOfEndedData(context, began, (each) => each === type);
   if (screen.isJson) screen.json(reply);
 }

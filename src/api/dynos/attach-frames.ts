@@ -6,7 +6,7 @@ import { asError, PlatformError, type PlatformErrorOptions } from '../../errors.
  * 1-byte type, a 4-byte big-endian length and the payload.
  *
  * The agent's last frame is `exit` or `error`. If no client attaches, the agent receives only `absent`. Output is sent
- * as `data`. Older clients do not know `stderr`, so it is used only on request.
+ * as `data`. `stderr` is used only on request.
  */
 export const FRAME = { data: 0, resize: 1, exit: 2, eof: 3, error: 4, absent: 5, stderr: 6 } as const;
 

@@ -11,8 +11,8 @@ export type ContainerResource = {
   /** The port that the program listens on, and its $PORT. */
   readonly port: number | null;
   readonly user: string | null;
-  /** Kith passes connections on to a program that listens only on localhost. Older agents omit it. */
-  readonly loopback?: boolean | null;
+  /** Kith passes connections on to a program that listens only on localhost. */
+  readonly loopback: boolean | null;
   /** The dynos may run as root, if the image or `user` asks for it. */
   readonly root: boolean;
   /** Absent if there are none. */
@@ -29,14 +29,14 @@ export type ContainerResource = {
   readonly working_dir: string | null;
   readonly hostname: string | null;
   readonly domainname: string | null;
-  /** Entries for /etc/hosts, as `NAME:ADDRESS`. The address may be `host-gateway`. Older agents omit it. */
-  readonly extra_hosts?: readonly string[] | null;
-  /** No daily restart, slow start or failing command check stops a dyno, and root has two more capabilities. Older agents omit it. */
-  readonly docker_defaults?: boolean | null;
+  /** Entries for /etc/hosts, as `NAME:ADDRESS`. The address may be `host-gateway`. */
+  readonly extra_hosts: readonly string[] | null;
+  /** No daily restart, slow start or failing command check stops a dyno, and root has two more capabilities. */
+  readonly docker_defaults: boolean | null;
   /** The dynos have only a loopback interface. */
   readonly offline: boolean | null;
-  /** Whether a sidecar waits for its lender's tunnel. Older agents omit it. */
-  readonly tunnel?: boolean | null;
+  /** Whether a sidecar waits for its lender's tunnel. */
+  readonly tunnel: boolean | null;
   /** If false, the image's program is process 1. */
   readonly init: boolean | null;
   readonly stop_signal: string | null;
@@ -44,15 +44,15 @@ export type ContainerResource = {
   readonly stop_timeout: number | null;
   /** In seconds. */
   readonly boot_timeout: number | null;
-  /** Compose has set `boot_timeout` only for older agents, which omit this field. */
-  readonly boot_fallback?: boolean;
-  /** If false, a Basic dyno has only the four limits below. Each of them implies that. Older agents omit all five. */
-  readonly sized?: boolean | null;
-  readonly memory_mib?: number | null;
-  readonly reserved_mib?: number | null;
-  readonly cpus?: number | null;
+  /** `boot_timeout` holds the value that Compose writes when the file sets none, so it limits nothing. */
+  readonly boot_fallback: boolean;
+  /** If false, a Basic dyno has only the four limits below. Each of them implies that. */
+  readonly sized: boolean | null;
+  readonly memory_mib: number | null;
+  readonly reserved_mib: number | null;
+  readonly cpus: number | null;
   /** Processes and threads. */
-  readonly pids?: number | null;
+  readonly pids: number | null;
   readonly shm_mib: number | null;
   readonly files: readonly (FileAccess & { readonly path: string; readonly bytes: number })[];
 };

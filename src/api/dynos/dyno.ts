@@ -27,9 +27,9 @@ export type DynoResource = {
   readonly attach_url: string | null;
   /** Kith extension: the peer that runs the dyno. Both fields are empty for an `idle` dyno. */
   readonly peer: { readonly id: string; readonly name: string };
-  /** Kith extensions: consecutive crashes, and the last exit (`exited with status 1`). Older agents omit both. */
-  readonly crashes?: number;
-  readonly last_end?: string | null;
+  /** Kith extensions: consecutive crashes, and the last exit (`exited with status 1`). */
+  readonly crashes: number;
+  readonly last_end: string | null;
   /** Kith extension, present if the last exit of a dyno other than web had the status 0. */
   readonly ended?: true;
   /** Kith extension, present while a health check does not pass: the cause and the check's output. */

@@ -20,8 +20,8 @@ export type FormationResource = PlacementRules & {
   readonly command: string;
   readonly quantity: number;
   readonly size: string;
-  /** Heroku's newer form of `size`. Absent before format 22. */
-  readonly dyno_size?: NamedResource;
+  /** Heroku's newer form of `size`. */
+  readonly dyno_size: NamedResource;
   /** Kith extension: the quantity before the whole app was scaled to zero. */
   readonly stopped_quantity?: number;
   /** Kith extension, present from the app's Stop, which pauses its jobs, until its Start. */

@@ -32,7 +32,7 @@ export function scaleAtStop(formation: readonly FormationResource[]): Scale[] {
   return formation.filter(({ quantity }) => quantity > 0).map(({ type }) => ({ type, quantity: 0 }));
 }
 
-/** Empty if the app runs. Older agents remember no scale, so `web` or the only process type then gets one dyno. */
+/** Empty if the app runs. Without a remembered scale, `web` or the only process type gets one dyno. */
 export function scaleAtStart(formation: readonly FormationResource[]): Scale[] {
   if (formation.some(({ quantity }) => quantity > 0)) return [];
   const earlier = formation.flatMap(({ type, stopped_quantity: quantity }) =>

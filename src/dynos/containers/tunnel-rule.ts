@@ -4,8 +4,6 @@ export type TunnelRule = 'never' | 'at-start' | 'always';
 export type TunnelFacts = {
   /** The sidecar's `tunnel` setting. */
   readonly setting: boolean | undefined;
-  /** The safeguard `wait-for-tunnels` is on. */
-  readonly isStrict: boolean;
   /** The lender has a health check, which restarts it if its tunnel stays down. */
   readonly isChecked: boolean;
   readonly managesNetwork: boolean;
@@ -13,9 +11,9 @@ export type TunnelFacts = {
   readonly env: readonly string[];
 };
 
-export function tunnelRule({ setting, isStrict, isChecked, managesNetwork, env }: TunnelFacts): TunnelRule {
+export function tunnelRule({ setting, isChecked, managesNetwork, env }: TunnelFacts): TunnelRule {
   // A health check may pass before the tunnel exists.
-  const isVpnClient = managesNetwork && (!isChecked || (isStrict && !isPlainTailscale(env)));
+  const isVpnClient = managesNetwork && (!isChecked || !isPlainTailscale(env));
   if (!(setting ?? isVpnClient)) return 'never';
   return isChecked ? 'at-start' : 'always';
 }

@@ -2,8 +2,8 @@
  * When a running dyno keeps serving although it answers its check with errors. If the cause lies outside the dyno, its
  * successor would never pass, and pages that work would fail too.
  *
- * - The cause counts as outside while no other dyno of the type passes. A dyno of an older agent restarts instead, and so
- *   does not pass either. A lone dyno has only the state of its database to go by.
+ * - The cause counts as outside while no other dyno of the type passes.
+ *   A lone dyno has only the state of its database to go by.
  * - Dynos begin and cease to fail at different times, and other hosts' news is an interval old. So a restart waits until
  *   the dyno has failed for a while without such an excuse.
  * - A restart may be the cure after all, as for a connection that the app never opens again. One dyno therefore gets a

@@ -1,17 +1,14 @@
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import { FORMAT_WITH_UPKEEP } from '../../ledger/format.ts';
 import { rendezvousOrder } from '../../ledger/home.ts';
 import type { Job } from '../../ledger/jobs/job-types.ts';
 import { isClockSet } from '../schedule/schedule.ts';
 import type { JobsState, JobsWorld } from './jobs-state.ts';
 import { dataDiskTrouble } from '../../lib/limits/disk-need.ts';
 
-/** The live peers whose agents know jobs, including this one. */
+/** The live peers, including this one. */
 export function votersIn({ peers }: JobsWorld): readonly PeerStatus[] {
-  return peers.filter(
-    ({ verdict, facts }) => verdict === 'alive' && (facts?.format ?? 1) >= FORMAT_WITH_UPKEEP,
-  );
+  return peers.filter(({ verdict }) => verdict === 'alive');
 }
 
 export function majorityIn({ peers }: JobsWorld): number {

@@ -18,8 +18,8 @@ export type JobsMessage = {
       readonly t: 'record';
       readonly job: JobId;
       readonly record: JobRecord;
-      /** The ballot's candidates that the sender can reach. Older agents omit this. */
-      readonly reaches?: readonly PeerId[];
+      /** The ballot's candidates that the sender can reach. */
+      readonly reaches: readonly PeerId[];
     }
 );
 

@@ -94,7 +94,7 @@ function receive(work: JobWork, from: PeerId, message: JobsMessage): void {
     if (theirs !== undefined && theirs !== digestOf(memory.runs)) work.tell.set(from, false);
   } else if (message.job === job.id) {
     const { ballot, runs } = message.record;
-    hearBallot(work, from, unlessAhead(ballot, time), message.reaches ?? []);
+    hearBallot(work, from, unlessAhead(ballot, time), message.reaches);
     if (digestOf(runs) !== digestOf(memory.runs)) addRuns(work, runs);
     if (message.wantsReply) work.tell.set(from, false);
   }

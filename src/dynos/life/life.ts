@@ -190,7 +190,7 @@ export function wantsRestart(life: DynoLife, now: Now): boolean {
 
 /** The phase published to other peers. A `gone` dyno shows as `stopping` until it is removed. */
 export function phaseOf(life: DynoLife): DynoPhase {
-  // Older agents reject facts with a phase that they do not know.
+  // Peers reject facts with a phase that they do not know.
   if (life.state.tag === 'leasing') return 'fetching';
   if (life.state.tag === 'up' && life.trial?.isHidden === true) return 'starting';
   // A crashed dyno keeps its claim, so placement does not bypass the back-off.

@@ -34,14 +34,7 @@ export type ClusterSnapshot = {
   readonly loads: ReadonlyMap<PeerId, Load>;
   /** Replaces `loads` for the peers to which this plan has assigned slots. */
   readonly predicted: Map<PeerId, Load>;
-  /**
-   * Whether all agents leave exiting dynos out of the ranking. A peer sees its own dynos exit before the others do, so
-   * two peers that count them may both rank themselves first.
-   */
-  readonly hasSteadyRanks: boolean;
-  /** Whether all routers keep visitors away from a dyno that only stands by. */
-  readonly hasFallbacks: boolean;
-  /** See `near-database.ts`. Empty until all agents know that rule. */
+  /** See `near-database.ts`. */
   readonly databaseHosts: (slot: WantedSlot) => readonly PeerId[];
 };
 

@@ -60,14 +60,13 @@ function holdsOf(snapshot: ClusterSnapshot, slot: WantedSlot, claims: readonly C
       isWilling:
         known !== undefined &&
         // An unproven release may crash on every host, and the ranks must not swing with that.
-        ((hasFallback(snapshot, slot) ? !isLeaving(known) : isWilling(known, slot.slot)) ||
-          slot.pin?.peer === peer) &&
+        ((hasFallback(slot) ? !isLeaving(known) : isWilling(known, slot.slot)) || slot.pin?.peer === peer) &&
         misfitOf(known, slot) === null,
       isPrepared: facts.some(({ dyno, phase }) =>
         phase === 'fetching' ? known?.facts.slugWaits?.[dyno] === undefined : phase !== 'crashed',
       ),
       mustLeave: slot.singleton === true && known !== undefined && isLeaving(known),
-      standing: Math.max(...facts.map((fact) => standingOf(snapshot, fact, slot))),
+      standing: Math.max(...facts.map((fact) => standingOf(fact, slot))),
       claimedAt: facts.map((fact) => fact.claimedAt).reduce((a, b) => (compareHlc(b, a) < 0 ? b : a)),
     };
   });
@@ -84,8 +83,8 @@ function compareHolds(a: Hold, b: Hold): number {
 }
 
 /** While a release is unproven, only a host whose fallback is up can relieve another. */
-function standingOf(snapshot: ClusterSnapshot, fact: DynoFact, slot: WantedSlot): number {
-  const isWanted = hasFallback(snapshot, slot) ? standsBy(snapshot, slot, fact) : runsAsWanted(fact, slot);
+function standingOf(fact: DynoFact, slot: WantedSlot): number {
+  const isWanted = hasFallback(slot) ? standsBy(slot, fact) : runsAsWanted(fact, slot);
   if (fact.phase === 'up') return isWanted ? UP_AS_WANTED : UP;
   return fact.phase === 'crashed' ? CRASHED : BOOTING;
 }

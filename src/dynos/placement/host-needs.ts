@@ -2,18 +2,14 @@ import type { PeerFacts } from '../../facts.ts';
 import type { ContainerRules } from '../../ledger/containers/container-of.ts';
 import { folderObstacle } from '../../lib/reports/folder-state.ts';
 import { privilegesOf } from '../../ledger/containers/privileges.ts';
-import { FORMAT_WITH_PRIVILEGES } from '../../ledger/format.ts';
 import { lacksLender } from './shared-networks.ts';
 
 /** Why a host cannot give a container its privileges, as words that follow the host's name. Null if it can. */
 export function unmetNeed(
   facts: PeerFacts,
-  container: Pick<ContainerRules, 'privileges' | 'isOffline' | 'isNetworked'> | null | undefined,
+  container: Pick<ContainerRules, 'privileges' | 'isOffline'> | null | undefined,
 ): string | null {
-  if (container?.isNetworked === true && (facts.format ?? 1) < FORMAT_WITH_PRIVILEGES)
-    return 'runs an older agent, which ignores open apps and shared networks';
   if (!container || (container.privileges === undefined && container.isOffline !== true)) return null;
-  if ((facts.format ?? 1) < FORMAT_WITH_PRIVILEGES) return 'runs an older agent, which ignores privileges';
   if (lacksLender(facts, container)) return 'is not running the dyno whose network it shares';
   const { gpus = 0 } = facts;
   if (gpus >= gpusNeeded(container)) return null;

@@ -71,7 +71,7 @@ export function planOwn(
       continue;
     }
     const mayRoll = count < ROLLING_MAX && !leavesSoon(snapshot, slot);
-    const renewal = hasFallback(snapshot, slot)
+    const renewal = hasFallback(slot)
       ? renewUnproven(context, slot, facts, mayRoll, late)
       : renewSlot(slot, facts, mayRoll);
     const starts = renewal.some(({ tag }) => tag === 'start');

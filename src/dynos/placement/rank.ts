@@ -84,8 +84,8 @@ export function meritsFor(context: Context, slot: WantedSlot): (peer: PlacementP
       tight: isTight(snapshot, peer, slot) ? 1 : 0,
       alike: load.byKind.get(kind) ?? 0,
       far: peer.facts.peer === near ? 0 : 1,
-      spareMiB:
-        weight - load.reservedMiB - load.unreservedMiB + (snapshot.hasSteadyRanks ? load.exitingMiB : 0),
+      // A peer sees its own dynos exit before the others do, so two peers that counted them could both rank first.
+      spareMiB: weight - load.reservedMiB - load.unreservedMiB + load.exitingMiB,
       weight,
       slotSeed,
       score: null,

@@ -1,7 +1,7 @@
 /* Renews a web slot whose release is not live yet, so that the last live release can take its visitors back at once. */
 import type { DynoFact } from '../../facts.ts';
 import { HOST_MIB } from '../../lib/limits/memory-use.ts';
-import { loadAt, runsAsWanted, type ClusterSnapshot } from './cluster-snapshot.ts';
+import { loadAt, runsAsWanted } from './cluster-snapshot.ts';
 import { misfitOf, obstacleOf } from './eligible.ts';
 import type { Context } from './plan-context.ts';
 import { renewSlot, ROLLING_MAX } from './renew.ts';
@@ -10,8 +10,8 @@ import type { PlacementAction, PlacementPeer, WantedSlot, PlacementInput } from 
 
 type UnprovenSlot = WantedSlot & { readonly fallback: WantedSlot };
 
-export function hasFallback({ hasFallbacks }: ClusterSnapshot, slot: WantedSlot): slot is UnprovenSlot {
-  return hasFallbacks && slot.fallback !== undefined;
+export function hasFallback(slot: WantedSlot): slot is UnprovenSlot {
+  return slot.fallback !== undefined;
 }
 
 /** Asks the new dynos that owe a good answer. Until then, they count as starting. */
@@ -51,7 +51,7 @@ export function renewUnproven(
   if (me === undefined || misfitOf(me, fallback) !== null) return renewal;
   const next = own.find((fact) => runsAsWanted(fact, slot));
   const isTakeover = (snapshot.claims.get(slot.slot) ?? []).some(
-    ({ peer, fact }) => peer !== snapshot.me && standsBy(snapshot, slot, fact),
+    ({ peer, fact }) => peer !== snapshot.me && standsBy(slot, fact),
   );
   const isAwaited = ({ dyno }: DynoFact): boolean =>
     own.every(({ phase }) => phase !== 'up') && (late?.has(dyno) === true || isTakeover);
@@ -64,8 +64,8 @@ export function renewUnproven(
 }
 
 /** Whether the dyno is the slot's fallback, and is up. */
-export function standsBy(snapshot: ClusterSnapshot, slot: WantedSlot, fact: DynoFact): boolean {
-  return hasFallback(snapshot, slot) && fact.release === slot.fallback.release && fact.phase === 'up';
+export function standsBy(slot: WantedSlot, fact: DynoFact): boolean {
+  return hasFallback(slot) && fact.release === slot.fallback.release && fact.phase === 'up';
 }
 
 /** The release cannot become live while one of its dynos waits for memory, so that dyno comes first. */

@@ -2,13 +2,7 @@ import { sizeOf } from '../../dyno-sizes.ts';
 import { reservedBy, unreservedBy } from '../../lib/limits/memory-use.ts';
 import type { DynoFact, PeerFacts } from '../../facts.ts';
 import type { PeerId, SlotKey } from '../../ids.ts';
-import {
-  FORMAT_WITH_NEAR_DATABASES,
-  FORMAT_WITH_STEADY_RANKS,
-  FORMAT_WITH_FALLBACKS,
-} from '../../ledger/format.ts';
 import { isLost } from '../../lib/reports/reported-sleep.ts';
-import { haveUpgraded } from '../../upgraded.ts';
 import type { ClusterSnapshot, Load } from './cluster-snapshot.ts';
 import { emptyLoad, isClaim, isWilling, kindOf, runsAsWanted } from './cluster-snapshot.ts';
 import { misfitOf, stoppedVolume } from './eligible.ts';
@@ -60,9 +54,7 @@ export class SlotIndex {
       unsettled: this.#unsettled,
       loads: this.#loads,
       predicted: new Map(),
-      hasSteadyRanks: haveUpgraded(peers, FORMAT_WITH_STEADY_RANKS),
-      hasFallbacks: haveUpgraded(peers, FORMAT_WITH_FALLBACKS),
-      databaseHosts: haveUpgraded(peers, FORMAT_WITH_NEAR_DATABASES) ? databaseHosts : NO_HOSTS,
+      databaseHosts,
     };
   }
 

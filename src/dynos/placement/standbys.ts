@@ -27,9 +27,8 @@ const pointsOf = remembered((slots: readonly WantedSlot[]) =>
 );
 const boundIn = remembered((slots: readonly WantedSlot[]) => Map.groupBy(slots, boundTo));
 
-/** Older agents know no standbys, and all peers must rank alike. */
-export function hasStandbys({ ids, hasSteadyRanks }: ClusterSnapshot): boolean {
-  return hasSteadyRanks && ids.length > PEERS_WITHOUT_STANDBYS;
+export function hasStandbys({ ids }: ClusterSnapshot): boolean {
+  return ids.length > PEERS_WITHOUT_STANDBYS;
 }
 
 /** The nearest peers that could take the slot and run no dyno of its process type. */

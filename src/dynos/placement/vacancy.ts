@@ -53,7 +53,7 @@ function keptUntil(
   if (holder === undefined) return -Infinity;
   if (holder.verdict === 'alive' && misfitOf(holder, slot) !== null) return -Infinity;
   if (holder.verdict !== 'alive' || isWilling(holder, fact.slot)) return heldUntil(holder, fact.type, brake);
-  if (!isLeaving(holder) && standsBy(snapshot, slot, fact)) return Infinity;
+  if (!isLeaving(holder) && standsBy(slot, fact)) return Infinity;
   // A drain does not open a slot that no other peer can run.
   if (boundTo(slot) === peer && (fact.phase === 'fetching' || fact.phase === 'starting')) return Infinity;
   if (isLeaving(holder) || fact.phase === 'crashed' || fact.phase === 'up') return -Infinity;

@@ -30,16 +30,9 @@ import type { SlugRef } from '../../ledger/releases/release-types.ts';
  * output, backups, dumps of destroyed add-ons, and the inputs of unfinished promotions and app setups.
  * @param now wall ms; if omitted, nothing expires by age
  * @param isKept whether a destroyed app's blobs count
- * @param hasOlderAgents such agents run each slug on the image that built it
  */
-export function blobsInReach(
-  view: View,
-  now = 0,
-  isKept: typeof isInTrash = isInTrash,
-  hasOlderAgents = false,
-): ReadonlySet<BlobId> {
-  const blobsOf = (slug: SlugRef): readonly BlobId[] =>
-    hasOlderAgents ? blobsOfSlug(slug) : neededBlobsOf(view, slug);
+export function blobsInReach(view: View, now = 0, isKept: typeof isInTrash = isInTrash): ReadonlySet<BlobId> {
+  const blobsOf = (slug: SlugRef): readonly BlobId[] => neededBlobsOf(view, slug);
   const inReach = new Set<BlobId>([...view.stacks.values()].map(({ blob }) => blob));
   for (const blob of Object.values(view.upgrade?.bundles ?? {})) inReach.add(blob);
   for (const { blob } of Object.values(view.upgrade?.signed?.files ?? {})) inReach.add(blob);

@@ -10,8 +10,6 @@
 
 import type { PeerFacts, Verdict } from '../../facts.ts';
 import type { PeerId } from '../../ids.ts';
-import { FORMAT_WITH_NEARNESS } from '../../ledger/format.ts';
-import { haveUpgraded } from '../../upgraded.ts';
 
 /** Each peer's place, named by the lowest peer id there. Empty unless at least two places are known. */
 export type Places = ReadonlyMap<PeerId, PeerId>;
@@ -20,8 +18,7 @@ export type Places = ReadonlyMap<PeerId, PeerId>;
 type Member = {
   readonly peer: PeerId;
   readonly verdict: Verdict;
-  readonly facts: Pick<PeerFacts, 'peer' | 'name' | 'format' | 'near'> | null;
-  readonly remembered?: Pick<PeerFacts, 'peer' | 'name' | 'format'>;
+  readonly facts: Pick<PeerFacts, 'near'> | null;
 };
 
 type Group = { readonly peers: PeerId[]; isLive: boolean };
@@ -31,7 +28,7 @@ export const ONE_PLACE: Places = new Map();
 /** @param members all members, also those that are down. Their order does not matter */
 export function placesOf(members: readonly Member[]): Places {
   const listing = members.filter(({ facts }) => facts?.near !== undefined);
-  if (listing.length < 2 || !haveUpgraded(members, FORMAT_WITH_NEARNESS)) return ONE_PLACE;
+  if (listing.length < 2) return ONE_PLACE;
   const isLive = new Map(
     members.map(({ peer, verdict }) => [peer, verdict !== 'down' && verdict !== 'gone']),
   );

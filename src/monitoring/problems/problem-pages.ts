@@ -71,7 +71,6 @@ export const PROBLEM_PAGES: Readonly<Record<ProblemId, string>> = {
   dyno_frozen: 'docs/trouble/symptoms.md#an-app-is-down',
   dyno_slow_start: 'docs/trouble/symptoms.md#an-app-is-down',
   dyno_unplaced: 'docs/dynos/memory.md#placement',
-  dyno_name_servers_old: 'docs/hosts/networks.md#the-dynos-network',
   dyno_network_broken: 'docs/hosts/networks.md#the-dynos-network',
   dyno_network_overlaps: 'docs/hosts/networks.md#the-dynos-network',
   dyno_packets_too_large: 'docs/hosts/networks.md#the-dynos-network',

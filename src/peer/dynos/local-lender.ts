@@ -5,13 +5,12 @@ import type { PeerState } from '../state.ts';
 
 /** Names the local dyno whose network a sidecar joins. Without one, the runtime refuses to start the sidecar. */
 export function withLocalLender(
-  { dynos, fold }: PeerState,
+  { dynos }: PeerState,
   part: Pick<DynoSpec, 'container'>,
 ): Pick<DynoSpec, 'container' | 'lender'> {
   const wanted = lenderOf(part.container);
   if (wanted === undefined) return part;
   const life = dynos.values().find(({ slot, state }) => isOfType(slot, wanted) && state.tag === 'up');
   if (life === undefined) return part;
-  const isStrict = fold.view.safeguards.has('wait-for-tunnels');
-  return { ...part, lender: { dyno: life.dyno, isChecked: life.slot.checks !== undefined, isStrict } };
+  return { ...part, lender: { dyno: life.dyno, isChecked: life.slot.checks !== undefined } };
 }

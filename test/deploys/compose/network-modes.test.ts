@@ -45,14 +45,13 @@ test('a sidecar of a VPN server can do without a tunnel', async () => {
 
 test.for([
   [{}, 'at-start'],
-  [{ isChecked: false, isStrict: false }, 'always'],
-  [{ isStrict: false }, 'never'],
-  [{ isStrict: false, setting: true }, 'at-start'],
+  [{ isChecked: false }, 'always'],
+  [{ managesNetwork: false, setting: true }, 'at-start'],
   [{ isChecked: false, setting: false }, 'never'],
   [{ managesNetwork: false }, 'never'],
   [{ env: ['TS_AUTHKEY=k', 'TS_EXTRA_ARGS=--advertise-exit-node --ssh'] }, 'never'],
   [{ env: ['TS_AUTHKEY=k', 'TS_EXTRA_ARGS=--exit-node=attic'] }, 'at-start'],
 ] as const)('with %j, a sidecar needs a tunnel: %s', ([facts, rule]) => {
-  const usual = { setting: undefined, isStrict: true, isChecked: true, managesNetwork: true, env: [] };
+  const usual = { setting: undefined, isChecked: true, managesNetwork: true, env: [] };
   expect(tunnelRule({ ...usual, ...facts })).toBe(rule);
 });

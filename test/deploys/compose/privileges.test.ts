@@ -88,15 +88,14 @@ test('a service that only limits itself needs no consent', async () => {
 test('a host needs the driver, the toolkit, enough GPUs and a new agent', async () => {
   await using dir = await tempDir();
   writeFiles(dir.path, { 'gpus/0000:01:00.0/information': '', 'bin/nvidia-container-runtime-hook': '' });
-  const need = (driver: string, toolkit: string, which: string, format = 10) =>
-    unmetNeed({ format, gpus: countGpus(join(dir.path, driver), join(dir.path, toolkit)) } as PeerFacts, {
+  const need = (driver: string, toolkit: string, which: string) =>
+    unmetNeed({ gpus: countGpus(join(dir.path, driver), join(dir.path, toolkit)) } as PeerFacts, {
       privileges: [{ kind: 'gpus', which }],
     });
   expect(need('gpus', 'bin', 'all')).toBeNull();
   expect(need('none', 'bin', 'all')).toContain('no NVIDIA GPU');
   expect(need('gpus', 'none', 'all')).toContain('no NVIDIA GPU');
   expect(need('gpus', 'bin', 'device=1')).toContain('too few');
-  expect(need('gpus', 'bin', 'all', 9)).toContain('older agent');
 });
 
 test('only devices that equal root need consent', async () => {

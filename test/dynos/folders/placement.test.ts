@@ -4,7 +4,7 @@ import { dynoFact, peerAt, planFor, summary, wantedSlot } from '../placement/bui
 const privileges = [{ kind: 'folder', name: 'films', path: '/media', readonly: true }] as const;
 const slot = wantedSlot('tv/web.1', { container: { isPulled: true, mayBeRoot: false, privileges } });
 const dyno = dynoFact(slot, { phase: 'up' });
-const host = { runtime: 'docker', format: 10 };
+const host = { runtime: 'docker' };
 
 function actions(folders: Record<string, string> | undefined): readonly (readonly string[])[] {
   const peers = [

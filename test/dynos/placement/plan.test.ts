@@ -2,7 +2,6 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { DynoFact, PeerFacts } from '../../../src/facts.ts';
 import type { BlobId, PeerId } from '../../../src/ids.ts';
-import { FORMAT, FORMAT_WITH_NEAR_DATABASES } from '../../../src/ledger/format.ts';
 import {
   createPlacement,
   handovers,
@@ -494,7 +493,7 @@ test('a dyno that gains a need which no host meets keeps running, and the plan s
   const privileges = [{ kind: 'gpus', which: 'all' }] as const;
   const slot = wantedSlot('tv/web.1', { container: { isPulled: true, mayBeRoot: false, privileges } });
   const dynos = [dynoFact(slot, { generation: 'g0' })];
-  const plan = planFor('a', [slot], [peerAt('a', { runtime: 'docker', format: 10, dynos })]);
+  const plan = planFor('a', [slot], [peerAt('a', { runtime: 'docker', dynos })]);
   expect(summary(plan)).toEqual([]);
   expect(plan.unplaced[0]?.reason).toMatch(/^The old dyno keeps running.*no NVIDIA GPU/);
 });
@@ -503,10 +502,7 @@ describe("the host of an app's database", () => {
   const slot = wantedSlot('blog/web.1');
   const capacity = (memoryMiB: number) => ({ memoryMiB, cpus: 4 });
   const winner = (database: Partial<PeerFacts>, other: Partial<PeerFacts> = {}, wanted = slot) => {
-    const peers = [
-      peerAt('database', { format: FORMAT, capacity: capacity(4_096), ...database }),
-      peerAt('roomy', { format: FORMAT, ...other }),
-    ];
+    const peers = [peerAt('database', { capacity: capacity(4_096), ...database }), peerAt('roomy', other)];
     const databaseHosts = () => ['database' as PeerId];
     return peers.flatMap(({ facts: { peer: me } }) => {
       const input = { me, wanted: [wanted], peers, members: 2, databaseHosts };
@@ -515,9 +511,8 @@ describe("the host of an app's database", () => {
     });
   };
 
-  test('ranks before a roomier one, once all agents know that rule', () => {
+  test('ranks before a roomier one', () => {
     expect(winner({})).toEqual(['database']);
-    expect(winner({}, { format: FORMAT_WITH_NEAR_DATABASES - 1 })).toEqual(['roomy']);
   });
 
   test('yields to a pin, a failed start, a drain and the memory that the server needs', () => {

@@ -14,9 +14,7 @@ const sidecar = wantedSlot('torrents/worker.1', {
 });
 
 function actions(wanted: readonly WantedSlot[], ...dynos: ReturnType<typeof dynoFact>[]): readonly string[] {
-  return summary(planFor('a', wanted, [peerAt('a', { format: 10, dynos })])).filter(
-    (text) => !text.startsWith('warm'),
-  );
+  return summary(planFor('a', wanted, [peerAt('a', { dynos })])).filter((text) => !text.startsWith('warm'));
 }
 
 test('a host runs one dyno of a type in its network, and stops it before the next', () => {

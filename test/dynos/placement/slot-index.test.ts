@@ -100,15 +100,12 @@ test('only the slot that lacks a dyno is unsettled', () => {
   expect([...unsettled]).toEqual(['blog/web.1']);
 });
 
-test.each([
-  ['agree on the best peer', 5, 1],
-  ['rank as before while an older agent is a member', 4, 2],
-])('peers that have seen only their own dynos exit %s', (_, format, starts) => {
+test('peers that have seen only their own dynos exit agree on the best peer', () => {
   const slot = wantedSlot('blog/web.1');
   const dynos = [dynoFact(slot, { phase: 'stopping' })];
   const plan = (me: string, other: string): readonly string[] =>
-    summary(planFor(me, [slot], [peerAt(me, { format: 5 }), peerAt(other, { format, dynos })]));
-  expect([...plan('a', 'b'), ...plan('b', 'a')]).toHaveLength(starts);
+    summary(planFor(me, [slot], [peerAt(me), peerAt(other, { dynos })]));
+  expect([...plan('a', 'b'), ...plan('b', 'a')]).toHaveLength(1);
 });
 
 test('with many cold slugs, a new one is prefetched after a pause', () => {

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import type { BlobId, PeerId } from '../../../src/ids.ts';
-import { FORMAT_WITH_STEADY_RANKS } from '../../../src/ledger/format.ts';
 import { RANK_DELAY_MS } from '../../../src/dynos/placement/plan-open.ts';
 import type { PlacementPeer, WantedSlot } from '../../../src/dynos/placement/types.ts';
 import { dynoFact, peerAt, planFor, summary, wantedSlot } from './builders.ts';
@@ -10,10 +9,10 @@ const slots = names.map((name) => wantedSlot(`${name}/web.1`, { slug: name as Bl
 const ROOMIEST = 'p1';
 
 /** Each peer runs the app that has its name. */
-function cluster(format = FORMAT_WITH_STEADY_RANKS): readonly PlacementPeer[] {
+function cluster(): readonly PlacementPeer[] {
   return names.map((name, at) => {
     const capacity = { memoryMiB: name === ROOMIEST ? 65_536 : 8_192, cpus: 4 };
-    return peerAt(name, { format, capacity, dynos: [dynoFact(slots[at] as WantedSlot)], blobs: [] });
+    return peerAt(name, { capacity, dynos: [dynoFact(slots[at] as WantedSlot)], blobs: [] });
   });
 }
 
@@ -46,10 +45,6 @@ test('a standby takes over first, and the roomiest peer follows if neither does'
 
 test('the roomiest peer takes a slot whose standbys lack the slug', () => {
   expect(who('start web.1', afterLoss([]))).toEqual([ROOMIEST]);
-});
-
-test('a cluster with older agents has no standbys', () => {
-  expect(planFor(ROOMIEST, slots, cluster(4)).actions).toHaveLength(slots.length - 1);
 });
 
 test('draining standbys leave the slot to one other peer', () => {

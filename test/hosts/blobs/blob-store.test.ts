@@ -249,7 +249,7 @@ test('rejects malformed blob requests', async () => {
 const LARGE = randomBytes(12 * 1024 ** 2);
 const LARGE_HEAD = Buffer.from(`{"size":${LARGE.length}}\n`);
 
-test('fetches ranges from several peers, with a slow, a dying and an older one among them', async () => {
+test('fetches ranges from several peers, with one that is slow, one that dies and one that sends too much', async () => {
   const mesh = new MemoryMesh();
   await using peers = await openPeers(mesh, 'a', 'b');
   const { id } = await peers.stores[0]!.write(Readable.from([LARGE]));
@@ -263,10 +263,10 @@ test('fetches ranges from several peers, with a slow, a dying and an older one a
     channel.end(Buffer.concat([LARGE_HEAD, LARGE.subarray(offset, offset + 1_000)]));
     mesh.disconnect('dying');
   });
-  serveRaw(mesh, 'older', (channel, offset) =>
+  serveRaw(mesh, 'lavish', (channel, offset) =>
     channel.end(Buffer.concat([LARGE_HEAD, LARGE.subarray(offset)])),
   );
-  const names = ['slow', 'dying', 'older', 'a'];
+  const names = ['slow', 'dying', 'lavish', 'a'];
   await peers.stores[1]!.fetch(id, names.map(peerId));
   expect(mesh.opened.slice(0, 4)).toEqual(names.map((name) => `b>${name} blob`));
   expect(idOf(await readFile(peers.stores[1]!.path(id)))).toBe(id);

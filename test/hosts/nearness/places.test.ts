@@ -6,7 +6,6 @@ import { chooseHost } from '../../../src/data/databases/setup/choose-host.ts';
 import { REDIS_KIND } from '../../../src/lib/databases/servers.ts';
 import type { PeerFacts, Verdict } from '../../../src/facts.ts';
 import type { PeerId } from '../../../src/ids.ts';
-import { FORMAT } from '../../../src/ledger/format.ts';
 import { bestFirst, nearTo } from '../../../src/hosts/nearness/best-first.ts';
 import { judgeLink } from '../../../src/hosts/nearness/judge-link.ts';
 import { ANYWHERE } from '../../../src/hosts/nearness/near-app.ts';
@@ -16,9 +15,9 @@ import type { RouteTarget } from '../../../src/network/routing/table.ts';
 
 const id = (name: string) => name as PeerId;
 
-function member(name: string, near?: readonly string[], verdict: Verdict = 'alive', format: number = FORMAT) {
+function member(name: string, near?: readonly string[], verdict: Verdict = 'alive') {
   const capacity = { memoryMiB: name === 'vps' ? 16_000 : 2_000 };
-  const facts = { peer: name, name, format, near, capacity, dynos: [] } as unknown as PeerFacts;
+  const facts = { peer: name, name, near, capacity, dynos: [] } as unknown as PeerFacts;
   return { peer: id(name), verdict, facts };
 }
 
@@ -26,10 +25,6 @@ const HOME = [member('h1', ['h2']), member('h2', ['h1']), member('vps', [])];
 
 test('one peer that finds all others slow does not divide the cluster', () => {
   expect(placesOf([member('pi', []), member('a'), member('b')]).size).toBe(0);
-});
-
-test('knows no places while any agent is older', () => {
-  expect(placesOf([...HOME, member('old', undefined, 'down', 14)]).size).toBe(0);
 });
 
 test('an unmeasured peer is near all, and ranks between near and far peers', () => {

@@ -158,7 +158,6 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
     hasFreeRange: true,
   },
   dyno_packets_too_large: { host, mtu: 1_450 },
-  dyno_name_servers_old: { host, apps: ['blog', 'shop'] },
   folder_unavailable: { host, name, state: 'missing', isReadyElsewhere: true },
   app_down: { app, type, process, isExpected: true },
   requests_failing: { app, id, spell },

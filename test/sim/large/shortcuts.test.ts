@@ -14,7 +14,7 @@ const sim = new Sim({ seed: 1, peers: 5, kinds: [] });
 startSettled(sim, 10);
 const [us, other] = sim.peers as [SimPeer, SimPeer];
 
-test('the digest equals that of older agents', () => {
+test('the digest hashes the text that every version hashes', () => {
   const { state } = us;
   const parts = [vectorOf(state.logs), factVersions(beginWork(state, us.now()))];
   const text = JSON.stringify(parts.map((part) => Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))));

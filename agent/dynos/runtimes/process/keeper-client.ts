@@ -104,7 +104,7 @@ export async function attachToKeeper(
   }
 }
 
-/** Frames the output of an older keeper, which sends stdout and stderr as one raw stream. */
+/** Frames the output of a keeper that sends stdout and stderr as one raw stream. A keeper outlives upgrades. */
 function inFrames(socket: Socket): Duplex {
   const framed = new Transform({
     transform(bytes: Buffer, _encoding, done) {

@@ -55,7 +55,7 @@ import type { FileScan } from '../../../../src/lib/reports/unkept-data.ts';
 import { leftDynos, sparedDynos } from '../../../lib/spared-dynos.ts';
 import { leftProcessFiles, scanLeftProcessFiles, scanProcessFiles } from './own-files.ts';
 import { Chores } from '../../../lib/chores/chores.ts';
-import { ResolverFiles } from './resolver-files.ts';
+import { followResolver } from './follow-resolver.ts';
 import { setBulkGroup } from '../../../lib/processes/as-bulk.ts';
 
 export type ProcessRuntimeOptions = {
@@ -107,7 +107,6 @@ class ProcessRuntime implements Runtime {
   readonly #link: KeeperLink;
   readonly #inside: Inside;
   readonly #places: DynoPlaces;
-  readonly #resolvers: ResolverFiles;
   readonly #closer = new AbortController();
   /** Dynos whose client wants attach frames and has not attached yet. */
   readonly #split = new Set<DynoId>();
@@ -132,7 +131,7 @@ class ProcessRuntime implements Runtime {
       log: parts.log,
     });
     this.#inside = new Inside(this.#link, parts.cgroups, tasks);
-    this.#resolvers = new ResolverFiles(
+    followResolver(
       { running: () => this.#dynos.allRunning(), filesOf: (dyno) => this.#places.filesOf(dyno) },
       new Chores({ log: parts.log, setbacks: setbacks ?? NO_SETBACKS, closing: this.#closer.signal }),
     );
@@ -301,11 +300,8 @@ class ProcessRuntime implements Runtime {
     return Promise.resolve(this.#dynos.running(dyno)?.pid ?? null);
   }
 
-  async examine(
-    host: string,
-    appOf: (dyno: DynoId) => string | undefined = () => undefined,
-  ): Promise<readonly Problem[]> {
-    return [...(await examineCgroups(host, this.#parts.cgroups)), ...this.#resolvers.examine(host, appOf)];
+  examine(host: string): Promise<readonly Problem[]> {
+    return examineCgroups(host, this.#parts.cgroups);
   }
 
   /** Nothing to open: dynos share the host's loopback. */

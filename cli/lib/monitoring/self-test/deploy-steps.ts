@@ -114,7 +114,7 @@ async function untilUp(bench: Bench, release: ReleaseResource): Promise<string> 
     if (dyno === undefined) {
       const [unplaced] = await bench.api.get(`/kith${path}/unplaced`);
       if (unplaced !== undefined && unplaced.starts_soon !== true) throw new CliError(unplaced.reason);
-    } else if ((dyno.crashes ?? 0) > 0) {
+    } else if (dyno.crashes > 0) {
       const [crash] = await bench.api.get(`/kith${path}/crashes`);
       throw new CliError([...(crash?.last_lines ?? []), `The dyno ${dyno.last_end ?? 'crashed'}`].join('\n'));
     }

@@ -1,7 +1,6 @@
 import { EXPECTED_MS, HOST_ALARM } from '../alarm-rules.ts';
 import { DISK_FAULTS } from './shared.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
-import { listSome } from '../../../lib/text/list-some.ts';
 import { stateText } from '../../../lib/reports/folder-state-text.ts';
 
 type Runtime = Given<'host' | 'message' | 'hint', { canBuild: boolean }>;
@@ -164,21 +163,6 @@ export const RUNTIME_KINDS = {
       what: `Downloads may hang in dynos and builds on "${host}"`,
       why: `one of its networks has an MTU of ${mtu}, and its firewall refuses the rule that fits their packets to it`,
       hint: `On "${host}", run: sudo modprobe -a xt_TCPMSS iptable_mangle. Then run \`kith doctor\` again`,
-    }),
-  },
-  dyno_name_servers_old: {
-    subject: 'host',
-    severity: 'warning',
-    describe: ({ host, apps }: Given<'host', { apps: readonly string[] }>) => ({
-      what: `Dynos of ${listSome(
-        apps.map((app) => `"${app}"`),
-        APPS_SHOWN,
-      )} on "${host}" use name servers that the host no longer has`,
-      why: 'an older version of Kith started them',
-      hint: `Restart them once: ${apps
-        .slice(0, APPS_SHOWN)
-        .map((app) => `kith ps:restart -a ${app}`)
-        .join(' && ')}`,
     }),
   },
   folder_unavailable: {

@@ -196,7 +196,7 @@ export class NetworkHolders {
     );
   }
 
-  /** An older agent's holder would keep a whole stack in the Engine for as long as its dyno runs. */
+  /** A holder on another image would keep that image in the Engine for as long as its dyno runs. */
   async #isUsable({ id }: NetworkHolder): Promise<boolean> {
     const { engine, toolbox } = this.#options;
     try {

@@ -55,7 +55,6 @@ export class Sidecars {
       hostsFile,
       tunnel: tunnelRule({
         setting: spec.container?.needsTunnel,
-        isStrict: spec.lender?.isStrict === true,
         isChecked: spec.lender?.isChecked === true,
         managesNetwork: managesNetwork(HostConfig),
         env: Config.Env,

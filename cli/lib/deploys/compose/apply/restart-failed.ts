@@ -17,7 +17,7 @@ export async function restartFailed(context: Context, app: string): Promise<void
   const path = `/apps/${app}` as const;
   const [release] = await newestReleases(api, path, 1);
   const findFailed = async (): Promise<readonly DynoResource[]> =>
-    failedDynos(await api.get(`${path}/dynos`), release?.id ?? '').filter(({ crashes = 0 }) => crashes > 0);
+    failedDynos(await api.get(`${path}/dynos`), release?.id ?? '').filter(({ crashes }) => crashes > 0);
   for (const { id, name } of await findFailed()) {
     screen.note(`${screen.app(app)}: restart ${name}, which has crashed`);
     await api.delete(`${path}/dynos/${name}`);
