@@ -10,7 +10,7 @@ import { openCommands } from '../peer/commands.ts';
 import { SpaceReport } from '../peer/disks/space-report.ts';
 import { DiskWatch } from '../peer/disks/disk-watch.ts';
 import type { Examine } from '../peer/examination-calls.ts';
-import { examineHost, runChecks, type HostParts } from '../peer/examine-host.ts';
+import { examineHost, runChecks } from '../peer/examine-host.ts';
 import { examinePorts } from '../network/published-ports/examine-ports.ts';
 import { proxyProblem } from '../peer/proxy-problem.ts';
 import { restoreProblem } from '../peer/restore-problem.ts';
@@ -137,11 +137,7 @@ export function createLocalPeer(
     // The results of these looks travel in the facts.
     const looks = unlessLate(unkept.refresh(), LOOKS_MS);
     const user = unlessLate(load.findUser(), USER_MS);
-    const appOf: HostParts['appOf'] = (dyno) => {
-      const life = loop.state.dynos.get(dyno);
-      return life && loop.state.fold.view.apps.get(life.slot.app)?.name;
-    };
-    const [found] = await Promise.all([examineHost({ name, runtime, appOf }), looks, user]);
+    const [found] = await Promise.all([examineHost({ name, runtime }), looks, user]);
     const { self, restoredAt, restored, fold, own } = loop.state;
     const restore = restoreProblem({ name, restoredAt, restored }, peerStatusesIn(loop.state), Date.now());
     // Facts carry this too, but they may be what cannot be sent.

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { access, constants } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import type { DynoId } from '../../src/ids.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { connectEngine } from '../lib/docker/engine.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
@@ -21,7 +20,6 @@ export type HostParts = {
   readonly name: string;
   readonly runtime: Runtime;
   /** Names the app of a formation dyno. */
-  readonly appOf?: (dyno: DynoId) => string | undefined;
 };
 
 /** Finds problems that can only be detected on the host itself. */
@@ -31,7 +29,7 @@ export async function examineHost(host: HostParts): Promise<readonly Problem[]> 
     ...(runtime.kind === 'docker'
       ? { "Docker's limits": () => engineLimits(host) }
       : { 'the sandbox': () => sandbox(host) }),
-    'the runtime': async () => (await runtime.examine?.(name, host.appOf)) ?? null,
+    'the runtime': async () => (await runtime.examine?.(name)) ?? null,
   });
 }
 

@@ -2,7 +2,7 @@ import { capabilityName } from '../../../src/ledger/containers/capabilities.ts';
 import type { Privilege, PrivilegeOf } from '../../../src/ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
 import type { Client } from '../api/client.ts';
-import { CliError, UsageError } from '../line/cli-error.ts';
+import { UsageError } from '../line/cli-error.ts';
 import type { FlagSpec, FlagValue } from '../line/specs.ts';
 import { parseNetwork, showNetwork } from './network-setting.ts';
 import { keyValue, type Pair } from '../../../src/lib/text/overridden.ts';
@@ -143,7 +143,6 @@ export async function findPrivileges(
   throw new UsageError(`"${pair}" is not set`, 'Use a value that `kith ps:settings -a APP` shows');
 }
 
-/** @throws CliError if an agent would ignore the privileges */
 export async function parsePrivileges(api: Client, pairs: readonly string[]): Promise<Privilege[]> {
   const parsed: Privilege[] = [];
   for (const pair of pairs) {
@@ -152,7 +151,6 @@ export async function parsePrivileges(api: Client, pairs: readonly string[]): Pr
       throw new UsageError(`Expected NAME=VALUE, got "${pair}"`);
     parsed.push(await setting.parse(text, api));
   }
-  if (parsed.length > 0) await mustKnowPrivileges(api);
   return parsed;
 }
 
@@ -173,17 +171,6 @@ export async function findOlderPeer(
   const peers = await api.get('/kith/peers');
   return peers.find(({ state, format }) => state !== 'removed' && format !== null && (format ?? 1) < needed)
     ?.name;
-}
-
-export async function mustKnowPrivileges(api: Client): Promise<void> {
-  const older = await findOlderPeer(api);
-  if (older === undefined) return;
-  throw new CliError(
-    `"${older}" runs an older version of Kith, which ignores privileges. Nothing was changed`,
-    {
-      hint: 'Upgrade that host first: see `kith help upgrade`',
-    },
-  );
 }
 
 /** Docker also takes a colon after the name, and a switch without a value. */

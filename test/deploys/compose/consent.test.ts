@@ -84,8 +84,6 @@ test.each<Run>([
 test('changes nothing if --allow cannot be granted', async () => {
   expect((await up(NET, { flags: ['--allow=all'], role: 'member' })).said).toContain('Only an admin');
   expect((await up(NET, { flags: ['--allow=root'] })).said).toContain('Unknown kind');
-  runAgentOf(9);
-  expect((await up(NET, { flags: ['--allow=all'] })).said).toContain('older version');
   expect((await api.call('GET', '/apps')).body).toEqual([]);
 });
 

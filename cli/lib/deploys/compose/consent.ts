@@ -2,7 +2,6 @@ import { ApiError, CliError, UsageError } from '../../line/cli-error.ts';
 import { askYesOrNo } from '../../line/confirm.ts';
 import type { Context } from '../../line/context.ts';
 import type { FlagSpecs } from '../../line/specs.ts';
-import { mustKnowPrivileges } from '../../dynos/privilege-settings.ts';
 import { readEarlierConsent } from './apply/earlier-consent.ts';
 import { findMissingFolders, type MissingFolder } from './missing-folders.ts';
 import type { PlanOptions } from './plan/plan-project.ts';
@@ -97,7 +96,6 @@ export async function planWithConsent(
   }
   if (!(await askForConsent(context, project, asked, isRequired)))
     return { ...plan, declined: [...open, ...asked] };
-  await mustKnowPrivileges(api);
   return withVolumes(full, () => true);
 }
 
@@ -175,7 +173,6 @@ async function mustBeAbleToGrant(context: Context): Promise<void> {
         hint: 'Ask an admin to run the command, or omit --allow',
       },
     );
-  await mustKnowPrivileges(context.api);
 }
 
 export async function isAdmin({ api }: Context): Promise<boolean> {

@@ -14,7 +14,6 @@ type FirewallBlocksDynos = Given<'host' | 'ports' | 'steps', { blocksInternal: b
 type NetworkOverlap = Given<'host' | 'name' | 'range' | 'route', { hasFreeRange: boolean }>;
 type FolderUnavailable = Given<'host' | 'name' | 'state', { isReadyElsewhere: boolean }>;
 
-const APPS_SHOWN = 5;
 const EFFECTS = {
   docker: {
     memory: 'Docker cannot limit memory, so one dyno can use up all of it',
