@@ -2,6 +2,9 @@
  * All that this version sends, writes or does only for Kith 0.24.0. Once `OLDEST_FORMAT` rises above 23, delete this
  * file and whatever the type checker then reports.
  */
+import type { Bid } from './dynos/leases/lease.ts';
+import type { Mount } from './dynos/leases/volume-lease.ts';
+import type { VolumeId } from './ids.ts';
 
 // Joins, upgrades and links
 
@@ -22,6 +25,15 @@ export const TURN_REFUSAL_FIELDS = { vector: {} } as const;
 export const AUTOSLEEP_FIELDS: { readonly older_peers: readonly never[] } = { older_peers: [] };
 
 // Data
+
+/**
+ * Under roles from before format 17, 0.24.0 asks the majority for a volume's lease. Voters must refuse a copy that has
+ * been replaced, or its writer would go on beside the next one. Null for the bid of a singleton.
+ */
+export function mountOfMajorityBid({ dyno }: Pick<Bid, 'dyno'>): Mount | null {
+  const [volume, copy] = dyno.split('.');
+  return copy === undefined ? null : { volume: volume as VolumeId, copy };
+}
 
 // Builds
 

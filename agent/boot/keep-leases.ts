@@ -18,7 +18,7 @@ import { now } from '../peer/clock.ts';
 import type { LeaseFiles } from '../peer/lease-files.ts';
 import { decodeMessage, encodeMessage } from '../peer/wire.ts';
 import { renewLeases } from './renew-leases.ts';
-import { bidderOf } from '../../src/dynos/leases/volume-lease.ts';
+import { leaseKeyOf } from '../../src/dynos/leases/volume-lease.ts';
 import { localWriters } from '../../src/peer/leases/guards-part.ts';
 import { leaseEndOf } from '../../src/peer/leases/volume-terms.ts';
 
@@ -29,7 +29,7 @@ export type SavedLeases = {
   readonly incarnation: number;
   readonly others: readonly PeerId[];
   readonly held: readonly Held[];
-  /** The dynos on leased volumes, each with the bidders of all its leases. */
+  /** The dynos on leased volumes, each with the keys of all its leases. */
   readonly guards?: Readonly<Record<DynoId, readonly DynoId[]>>;
 };
 
@@ -52,7 +52,7 @@ export async function saveLeases(store: Store, state: PeerState): Promise<void> 
   const unbound = new Set(
     localWriters(state)
       .flatMap(({ mounts }) => mounts)
-      .flatMap((mount) => (leaseEndOf(state, mount) === Infinity ? bidderOf(mount).dyno : [])),
+      .flatMap((mount) => (leaseEndOf(state, mount) === Infinity ? leaseKeyOf(mount) : [])),
   );
   const guards = Object.fromEntries(
     [...state.guards].flatMap(([dyno, { leases, isEnding }]) =>

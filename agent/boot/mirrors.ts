@@ -12,7 +12,6 @@ import type { DynoManager } from '../peer/dyno-manager.ts';
 import type { VolumeFolders } from '../data/volumes/volume-folders.ts';
 import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
-import { abstainsForMs } from '../../src/peer/leases/leased-writers.ts';
 import { now } from '../peer/clock.ts';
 import { LeaseFiles } from '../peer/lease-files.ts';
 import { uptimeOf } from '../../src/step.ts';
@@ -73,7 +72,6 @@ export async function openMirrors(parts: AsyncDisposableStack, agent: Earlier): 
     uptime: () => uptimeOf(now()),
     dispatch: (event) => loop.dispatch(event),
     guardEnd: (dyno) => new LeaseFiles(dir.leases).read(dyno),
-    abstainsForMs: () => abstainsForMs(loop.state, now()),
     folderOf,
     measure: (volume, copy) => folders.sizes.measured(volume, copy, agent.closing),
     lostFolders: parts.use(lostFolders),

@@ -41,10 +41,6 @@ export async function renewLeases(
     const message = parsed.tag === 'message' && others.includes(from) ? parsed.message : null;
     if (message?.t === 'lease-release') voter = releasePromise(voter, message);
     if (message?.t === 'lease-ask') mesh.send(from, encodeMessage(await voteOn(message)));
-    if (message?.t !== 'renewals') return;
-    const asks = message.parts.filter((part) => part.t === 'lease-ask');
-    if (asks.length > 0)
-      mesh.send(from, encodeMessage({ t: 'renewals', parts: await Array.fromAsync(asks, voteOn) }));
   };
   // A vote that cannot be stored is not sent. The copy reports the store's failure.
   mesh.onFrame((from, frame) => void answer(from, frame).catch(() => undefined));

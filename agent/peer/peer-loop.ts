@@ -1,6 +1,5 @@
 import type { Logger } from 'pino';
 import { asError } from '../../src/errors.ts';
-import { mayRenewVolume } from '../../src/dynos/leases/volume-lease.ts';
 import type { PeerEffect } from '../../src/peer/effects.ts';
 import type { PeerEvent } from '../../src/peer/events.ts';
 import { stepPeer } from '../../src/peer/step-peer.ts';
@@ -21,10 +20,7 @@ type Guard = (event: PeerEvent, handle: (event: PeerEvent) => void) => void;
 
 /** Whether an effect may overtake those that wait for the disk. It may if it promises nothing about the ledger. */
 const OVERTAKES: { readonly [Tag in EffectTag]: (effect: EffectOf<Tag>) => boolean } = {
-  send: ({ message }) =>
-    message.t === 'lease-ask' || message.t === 'lease-vote' || message.t === 'renewals'
-      ? mayRenewVolume(message)
-      : ['swim', 'digest', 'release-answer', 'pledge-ask', 'pledge'].includes(message.t),
+  send: ({ message }) => ['swim', 'digest', 'release-answer', 'pledge-ask', 'pledge'].includes(message.t),
   answer: ({ result }) => !result.ok,
   persist: () => false,
   sendOps: () => false,

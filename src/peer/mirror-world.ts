@@ -6,7 +6,7 @@ import { firstRoles, isNewer, isPledged } from '../ledger/volumes/roles.ts';
 import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
 import { verdictOf } from '../hosts/membership/membership.ts';
 import { isRouterOn } from '../hosts/membership/router-watch.ts';
-import { knowsMirrors, tiedUsers, whyNoFailover, whyNotRunOn } from '../data/live-copies/mirror-hosts.ts';
+import { whyNoFailover, whyNotRunOn } from '../data/live-copies/mirror-hosts.ts';
 import type { MirrorWorld } from '../data/roles/live-copies/mirror-state.ts';
 import { areWritersLeased } from './leases/leased-writers.ts';
 import { livePeersIn, peerStatusesIn } from './peer-statuses.ts';
@@ -16,12 +16,12 @@ import { keepsReserve } from '../lib/limits/disk-reserve.ts';
 import { areNear } from '../hosts/nearness/places.ts';
 import { holderChoicesOf } from './mirror-moves.ts';
 import { placesIn } from './places-in.ts';
-import { bidderOf } from '../dynos/leases/volume-lease.ts';
+import { leaseKeyOf } from '../dynos/leases/volume-lease.ts';
 import type { Roles } from '../ledger/volumes/roles-types.ts';
 import { wantedWaitMs } from '../data/live-copies/failover-wait.ts';
 import { isGuarded } from './leases/guards-part.ts';
 import { hasFenced } from './leases/pledges-part.ts';
-import { doAllPledge, latestRoles, pledgeOf } from './leases/volume-terms.ts';
+import { pledgeOf } from './leases/volume-terms.ts';
 
 type Shell = Pick<
   MirrorWorld,
@@ -46,26 +46,16 @@ export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell
     place,
     heldBy: hold === 'backup' ? null : heldBy,
     isStopping: state.stopping,
-    witnesses: () =>
-      witnessHosts(
-        peerStatusesIn(state).filter(({ facts }) => knowsMirrors(facts)),
-        placesIn(state),
-        state.self,
-      ),
+    witnesses: () => witnessHosts(peerStatusesIn(state), placesIn(state), state.self),
     isNear: (peer) => areNear(placesIn(state), state.self, peer),
     verdictOf: (peer) =>
       view.members.get(peer)?.state === 'removed' ? 'removed' : verdictOf(state.membership, peer),
     mayFailOverTo: (peer) =>
       (whyNoFailover(view, owned) ?? whyNotRunOn(view, peerStatusesIn(state), owned, peer)) === null,
-    // The majority's lease does not depend on single voters.
-    isLeaving: (peer) => factsOf(state, peer)?.closing !== undefined && doAllPledge(state),
-    wantedWaitMs: () => (doAllPledge(state) ? wantedWaitMs(view, owned) : undefined),
+    isLeaving: (peer) => factsOf(state, peer)?.closing !== undefined,
+    wantedWaitMs: () => wantedWaitMs(view, owned),
     pledgedMs: (roles) => pledgedMs(state, owned, roles, shell.uptime),
-    hasFenced: () =>
-      tiedVolumes(view, owned).every(
-        ({ volume }) =>
-          latestRoles(state, volume).waitMs === undefined || hasFenced(state, { volume: volume.id }),
-      ),
+    hasFenced: () => tiedVolumes(view, owned).every(({ volume }) => hasFenced(state, { volume: volume.id })),
     doesRouterAnswer: () =>
       (factsOf(state, place.peer)?.disk?.trouble ?? 'full') === 'full' &&
       isRouterOn(state.membership, place.peer),
@@ -81,10 +71,6 @@ export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell
     isHeldDamaged: () =>
       tiedVolumes(view, owned).some(({ volume }) =>
         shell.held().some((held) => held.volume === volume.id && held.isDamaged === true),
-      ),
-    hasWriterStopped: () =>
-      !tiedUsers(view, owned).some(({ app, type }) =>
-        factsOf(state, place.peer)?.dynos.some((dyno) => dyno.app === app.id && dyno.type === type),
       ),
     troubleOf: (peer) =>
       peer === state.self || verdictOf(state.membership, peer) === 'alive'
@@ -102,7 +88,7 @@ export function pledgedMs(state: PeerState, owned: OwnedVolume, roles: Roles, up
   if (roles.waitMs === undefined) return 0;
   const own = pledgeOf(state, owned.volume);
   if (own === undefined || isNewer(roles, own.roles)) return roles.waitMs;
-  if (place.peer === state.self && isGuarded(state, bidderOf({ volume: id, copy: place.copy })))
+  if (place.peer === state.self && isGuarded(state, leaseKeyOf({ volume: id, copy: place.copy })))
     return roles.waitMs;
   if (!roles.isInSync) return 0;
   const tied = tiedVolumes(state.fold.view, owned).flatMap(({ volume }) => pledgeOf(state, volume) ?? []);
@@ -111,12 +97,11 @@ export function pledgedMs(state: PeerState, owned: OwnedVolume, roles: Roles, up
 
 /** A container keeps a file that was deleted, so its guard would never see an end in the next one. */
 function hasLostGuard({ guards }: PeerState, { volume }: OwnedVolume, { guardEnd }: Shell): boolean {
-  const bidder = bidderOf({ volume: volume.id, copy: volume.place.copy });
+  const key = leaseKeyOf({ volume: volume.id, copy: volume.place.copy });
   return guards
     .entries()
     .some(
-      ([dyno, { leases, until }]) =>
-        until === Infinity && leases.includes(bidder.dyno) && guardEnd(dyno) !== until,
+      ([dyno, { leases, until }]) => until === Infinity && leases.includes(key) && guardEnd(dyno) !== until,
     );
 }
 
@@ -142,6 +127,8 @@ function claimOf(
   if (wasLeaving || membership.members.get(writer)?.status === 'left') return 'barred';
   const tied = tiedVolumes(view, owned);
   if (tied.some(({ volume }) => volume.mirror?.hasLeaseGap === true)) return 'barred';
+  // Nobody has pledged under such roles, so nothing tells when the writer has stopped.
+  if (tied.some(({ volume }) => volume.mirror?.roles?.waitMs === undefined)) return 'barred';
   const open = tied.map(({ volume }) => volume.mirror?.roles).filter((roles) => roles?.primary.peer !== self);
   if (open.length === 0) return 'won';
   if (!open.every((roles) => roles?.isInSync === true && roles.follower?.peer === self)) return 'barred';

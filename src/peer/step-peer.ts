@@ -225,7 +225,6 @@ function onMessage(work: Work, from: PeerId, message: PeerMessage): void {
     case 'lease-ask':
     case 'lease-vote':
     case 'lease-release':
-    case 'renewals':
       onLeaseMessage(work, from, message);
       break;
     case 'pledge-ask':

@@ -4,9 +4,7 @@ import { finishJoin } from '../../agent/boot/joining/finish-join.ts';
 import { decodeMessage, encodeMessage } from '../../agent/peer/wire.ts';
 import { openStore } from '../../agent/hosts/store/store.ts';
 import { serveOps } from '../../agent/hosts/sync/op-stream.ts';
-import type { VolumeId } from '../../src/ids.ts';
 import { electorateId } from '../../src/dynos/leases/electorate.ts';
-import { bidderOf } from '../../src/dynos/leases/volume-lease.ts';
 import { createSigner } from '../../src/ledger/signing.ts';
 import { checkCopied } from '../../src/hosts/sync/check-copied.ts';
 import { WatchedDisk } from '../helpers/watched-disk.ts';
@@ -69,7 +67,7 @@ test("a joining host votes to renew a member's lease", async () => {
   const { inviter, join } = await admitted();
   const votes: unknown[] = [];
   inviter.onFrame((_from, frame) => votes.push(decodeMessage(frame)));
-  const bid = { ...bidderOf({ volume: appId(1) as string as VolumeId, copy: 'a'.repeat(16) }), token: 1 };
+  const bid = { slot: `${appId(1)}/clock.1`, dyno: 'dyno', token: 1 };
   const electorate = electorateId([inviter.self, NEWCOMER]);
   await join(async () => {
     inviter.send(NEWCOMER, encodeMessage({ t: 'lease-ask', ...bid, round: 1, electorate, isRenewal: true }));

@@ -35,7 +35,6 @@ const delta = deltaBetween(null, { ...other.state.own, counter: 2, relayed: { [o
 const sound: object[] = [
   ...swims.map((message) => ({ t: 'swim', message })),
   { t: 'digest', digest: 'x' },
-  { t: 'renewals', parts: [{ t: 'lease-vote', dyno: 'x', round: 1, vote: 'yes', highest: 1 }] },
   { t: 'vector', vector, facts: { [other.id]: [1, 1] }, final: false },
   { t: 'ops', ops },
   { t: 'facts-delta', delta },

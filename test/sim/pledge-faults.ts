@@ -1,4 +1,3 @@
-import { FORMAT_WITH_PLEDGES } from '../../src/ledger/format.ts';
 import { MirrorStage } from './mirror-stage.ts';
 import { DRIFT, restartAgents } from './singleton-stage.ts';
 
@@ -21,12 +20,12 @@ export function playPledges(seed: number): number {
       peer.runtime.guards.drift(peer === cast.writer ? 1 - DRIFT : 1 + DRIFT);
       peer.diskDelayMs = random.pick([1, 1, 1_500]) ?? 1;
     }
-    if (random.chance(0.5)) strike(stage, cast, seed % 4 === 0);
+    if (random.chance(0.5)) strike(stage, cast);
     stage.run(random.between(0, 8_000));
     if (random.chance(0.8)) stage.split([cast.writer]);
     for (const ms of [random.between(0, 24_000), random.between(0, 12_000), random.between(0, 6_000)]) {
       stage.run(ms);
-      if (random.chance(0.5)) strike(stage, cast, seed % 4 === 0);
+      if (random.chance(0.5)) strike(stage, cast);
     }
     stage.run(30_000);
     for (const peer of stage.peers) peer.start();
@@ -40,7 +39,7 @@ export function playPledges(seed: number): number {
   return takeovers;
 }
 
-function strike(stage: MirrorStage, cast: ReturnType<MirrorStage['cast']>, hasOlder: boolean): void {
+function strike(stage: MirrorStage, cast: ReturnType<MirrorStage['cast']>): void {
   const { random, network } = stage.sim;
   const { writer, holder, witness } = cast;
   const host = random.pick([writer, holder, witness]) ?? writer;
@@ -59,9 +58,8 @@ function strike(stage: MirrorStage, cast: ReturnType<MirrorStage['cast']>, hasOl
     },
     () => {
       stage.close(host, 'restart');
-      if (hasOlder) host.format = host.format === undefined ? FORMAT_WITH_PLEDGES - 1 : undefined;
       host.start();
     },
   ];
-  (hasOlder && random.chance(0.3) ? blows.at(-1) : random.pick(blows))?.();
+  random.pick(blows)?.();
 }

@@ -231,23 +231,41 @@ test.each([1, 2, 3])(
   },
 );
 
-test("the majority's lease applies only while the cluster has an older agent, and the changes restart no dyno", () => {
-  const { stage, witness } = house();
-  const starts = stage.starts();
-  const send = vi.spyOn(stage.sim.network, 'send');
-  const kindsWith = (format?: number) => {
-    witness.format = format;
-    restartAgents([witness]);
-    stage.run(60_000);
-    send.mockClear();
-    stage.run(60_000);
-    const kinds = send.mock.calls.map(([, , message]) => (message as PeerMessage).t);
-    const counts = ['renewals', 'pledge-ask'].map((kind) => kinds.filter((each) => each === kind).length);
-    return [...counts.map(Boolean), ...waits(stage)];
-  };
-  expect(kindsWith(16)).toEqual([true, false, undefined, undefined]);
-  expect(kindsWith()).toEqual([false, true, 300_000, 300_000]);
-  expect(stage.starts()).toBe(starts);
+describe('under stored roles without a wait', () => {
+  function dropWaits(stage: MirrorStage, hosts: readonly Cast['writer'][]): void {
+    for (const { id: volume, mirror } of stage.volumes()) {
+      const { waitMs: _, ...roles } = { ...mirror!.roles!, version: mirror!.roles!.version + 1 };
+      for (const at of hosts)
+        stage.do(at, { type: 'volume.mirror-roles', app: stage.id, volume, base: mirror!.base, roles });
+    }
+  }
+
+  test('the writer gets new roles, no dyno restarts, and failover returns', () => {
+    const { stage, writer, holder } = house();
+    const starts = stage.starts();
+    dropWaits(stage, [writer]);
+    restartAgents(stage.peers);
+    stage.run(30_000);
+    expect([waits(stage), stage.starts()]).toEqual([[300_000, 300_000], starts]);
+    stage.files.full.add(holder);
+    writer.crash('power-off');
+    stage.until('the holder serves', () => stage.serves(holder), 330_000);
+  });
+
+  test('a writer that is cut off stops, and its copy does not take over', () => {
+    const { stage, writer, holder } = house();
+    stage.split([writer]);
+    dropWaits(stage, [writer, holder]);
+    stage.run(600_000);
+    expect([waits(stage), stage.serves(writer), stage.serves(holder)]).toEqual([
+      [undefined, undefined],
+      false,
+      false,
+    ]);
+    stage.heal();
+    stage.untilSafe();
+    expect([waits(stage), stage.serves(writer)]).toEqual([[300_000, 300_000], true]);
+  });
 });
 
 test('idle volumes share one key, and a voter that does not answer it gets the full list', () => {

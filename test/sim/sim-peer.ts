@@ -38,7 +38,6 @@ import type { StopOrder } from '../../src/network/routing/stop-request.ts';
 import type { Naps } from '../../src/lib/reports/nap.ts';
 import { needsNoDisk, tellsGuard } from '../../agent/peer/peer-loop.ts';
 import { WakeTimer } from '../../agent/peer/wake-timer.ts';
-import { mayRenewVolume } from '../../src/dynos/leases/volume-lease.ts';
 import type { DiskTrouble } from '../../src/lib/limits/disk-health.ts';
 import type { WantedSlot } from '../../src/dynos/placement/types.ts';
 
@@ -463,14 +462,8 @@ export class SimPeer implements Endpoint {
   }
 
   #rescue(): void {
-    const passes = (effect: PeerEffect): boolean =>
-      needsNoDisk(effect) ||
-      (effect.tag === 'send' && effect.message.t === 'lease-ask' && mayRenewVolume(effect.message)) ||
-      (effect.tag === 'send' &&
-        effect.message.t === 'renewals' &&
-        effect.message.parts[0]?.t === 'lease-ask');
-    const rescued = this.#ordered.filter(passes);
-    this.#ordered = this.#ordered.filter((effect) => !passes(effect));
+    const rescued = this.#ordered.filter(needsNoDisk);
+    this.#ordered = this.#ordered.filter((effect) => !needsNoDisk(effect));
     for (const effect of rescued) this.#perform(effect);
   }
 

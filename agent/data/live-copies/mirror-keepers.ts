@@ -27,7 +27,7 @@ import type { Feeds } from './feeds.ts';
 import { mirrorService } from './mirror-service.ts';
 import type { RollbackGuard } from './rollback-guard.ts';
 import { dequal } from 'dequal';
-import { bidderOf, type Mount } from '../../../src/dynos/leases/volume-lease.ts';
+import { leaseKeyOf, type Mount } from '../../../src/dynos/leases/volume-lease.ts';
 import type { Stance } from '../../../src/data/live-copies/stance.ts';
 import type { PeerEvent } from '../../../src/peer/events.ts';
 import type { KeepOrder } from '../../../src/interfaces/unkept-files.ts';
@@ -100,10 +100,7 @@ export class MirrorKeepers {
   #mustHaveToldGuards(mount: Mount): void {
     const { state, guardEnd } = this.#parts;
     for (const [dyno, { leases, until }] of state().guards) {
-      if (
-        leases.includes(bidderOf(mount).dyno) &&
-        (until === Infinity || guardEnd(dyno) !== Math.floor(until))
-      )
+      if (leases.includes(leaseKeyOf(mount)) && (until === Infinity || guardEnd(dyno) !== Math.floor(until)))
         throw new Error(`Cannot tell the guard of dyno ${dyno} when its lease ends`);
     }
   }

@@ -16,7 +16,7 @@ import type {
   MoveFeed,
 } from '../../../src/interfaces/mirrors.ts';
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
-import { failsOver, mirrorOf, seedOf, writerOf } from '../../../src/ledger/volumes/holders.ts';
+import { mirrorOf, seedOf, writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { tiedVolumes, type OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
 import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
 import {
@@ -46,7 +46,6 @@ import {
 } from './mirror-service.ts';
 import { MirrorUpkeep, type MirrorUpkeepParts } from './mirror-upkeep.ts';
 import { pause } from '../../lib/waiting/pause.ts';
-import { FORMAT_WITH_VERIFIED_COPIES } from '../../../src/ledger/format.ts';
 import { wasReplacedWithCopy } from '../../../src/ledger/volumes/lost-volume.ts';
 import type { CommandOf } from '../../../src/ledger/command.ts';
 import { isAlive } from '../../../src/api/survival/live-copy.ts';
@@ -68,7 +67,6 @@ type Parts = MirrorKeepersParts &
     readonly stopping: AbortSignal;
     readonly countsDir: string;
     readonly lostFolders: LostFolders;
-    readonly abstainsForMs: () => number;
   };
 
 export class AgentMirrors implements Mirrors, MirrorMoves {
@@ -207,7 +205,6 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
       }
       await pause(backOffMs(PREPARE_AGAIN, attempt, Math.random()), AbortSignal.any([closing, stopping]));
     }
-    await this.#untilVoting({ app, volume });
   }
 
   async barFailover(volume: VolumeId, hold: OpId): Promise<boolean> {
@@ -250,7 +247,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
       return (await this.#mustVerifier(request)).start().finally(() => this.#upkeep.wake());
     if (request.do === 'refresh') return this.#refreshHere(request);
     await Promise.all(this.#upkeep.slotsOf(this.#must(request)).map((slot) => this.#parts.prepare(slot)));
-    return this.#untilVoting(request);
+    return undefined;
   }
 
   /** Deletes a replaced mirror, or keeps it if it has writes that the volume lacks. */
@@ -274,11 +271,10 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
 
   /** @param source of the instant of this peer's mirror */
   async #isAheadOf({ id, place }: Volume, source: string | undefined): Promise<boolean> {
-    const { localPeer, state, closing } = this.#parts;
+    const { localPeer, closing } = this.#parts;
     // A volume that came here without using the mirror came from a backup.
     if (place.peer === localPeer.self || this.#guard.isBehind(source ?? '')) return true;
     if (await this.#guard.isUncounted(id)) return true;
-    if ((state().facts.get(place.peer)?.format ?? Infinity) < FORMAT_WITH_VERIFIED_COPIES) return false;
     const count = source === place.copy ? await this.#guard.readHeld(id, place.peer) : 0;
     const signal = AbortSignal.any([closing, AbortSignal.timeout(VOTE_MS)]);
     const reply = await this.#ask(
@@ -298,12 +294,6 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     const lineage = await this.#guard.lineages.show({ volume, source, to });
     if (await this.#guard.hasReached({ volume, source, to }, count)) return lineage;
     throw rollbackError(localPeer.view(), localPeer.self, volume);
-  }
-
-  /** Otherwise the dynos would be down while the new writer waits for its lease. */
-  async #untilVoting(ref: VolumeRef): Promise<void> {
-    const { abstainsForMs, closing } = this.#parts;
-    if (failsOver(this.#must(ref).volume)) await pause(abstainsForMs(), closing);
   }
 
   async #refreshHere(ref: VolumeRef): Promise<void> {

@@ -65,8 +65,7 @@ export function afterDeadHost(survey: Survey, holding: Held): SurvivalAnswer {
     if (!survey.running.some((each) => each.peer === writer)) return ['partly', `and ${host} is down now`];
     if (kind !== 'live' && kind !== 'follower')
       return ['partly', 'which you would have to restore', kind !== 'history'];
-    const wait =
-      kind === 'live' ? ` after ${formatDuration(failoverWaitMs(survey.view, survey.peers, store))}` : '';
+    const wait = kind === 'live' ? ` after ${formatDuration(failoverWaitMs(survey.view, store))}` : '';
     const how = wouldFailOver(survey, store) ? `by itself${wait}` : 'at your command';
     const loss = holding.type === 'postgresql' ? '' : ', may lack the last writes';
     return ['yes', `takes over ${how}${loss}`];

@@ -12,8 +12,6 @@ import type { WatchedServer } from '../servers/watched-servers.ts';
 import { failoverWaitMs, liveCopyOf } from './live-copy.ts';
 import type { AppLoss } from './loss-types.ts';
 import { appRef } from '../app.ts';
-import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
-import { haveUpgraded } from '../../upgraded.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import { slugFor } from '../../ledger/releases/type-images.ts';
 import { bundledScripts } from '../../lib/databases/bundled-scripts.ts';
@@ -66,7 +64,7 @@ export function appLossOf(
   const waits = wantedTypes(app)
     .flatMap((type) => volumesOf(view, app, type))
     .filter(({ volume }) => whyStops === null && failsOver(volume) && isLost(writerOf(volume)))
-    .map((owned) => failoverWaitMs(view, peers, owned) / 1_000);
+    .map((owned) => failoverWaitMs(view, owned) / 1_000);
   return {
     app: appRef(app),
     why_stops: whyStops,
@@ -80,20 +78,10 @@ export function volumesOf(view: View, app: App, type: ProcessType): readonly Own
   );
 }
 
-/** The majority grants a volume's lease only while the cluster has an older agent. */
-export function needsMajority({ view, peers }: Scene, app: App, type: ProcessType): boolean {
-  if (isSingleton(app, type)) return true;
-  return volumesOf(view, app, type).some(({ volume }) => {
-    if (!failsOver(volume)) return false;
-    const roles = volume.mirror?.roles;
-    return roles?.isInSync === true ? roles.waitMs === undefined : !haveUpgraded(peers, FORMAT_WITH_PLEDGES);
-  });
-}
-
 /** The volume's writer must reach one of these hosts. Empty if it needs neither. */
 export function renewersOf({ volume }: OwnedVolume): readonly PeerId[] {
   const roles = volume.mirror?.roles;
-  if (!failsOver(volume) || roles?.isInSync !== true || roles.waitMs === undefined) return [];
+  if (!failsOver(volume) || roles?.isInSync !== true) return [];
   return [roles.follower?.peer, roles.witness].filter((peer) => peer != null);
 }
 
@@ -113,8 +101,7 @@ function* needsOf(scene: Scene, app: App, type: ProcessType): Generator<Need> {
     const [last, second] = renewersOf(owned).filter((id) => running.some(({ peer }) => peer === id));
     if (last !== undefined && second === undefined) yield [last, "no host left to renew its volume's lease"];
   }
-  if (needsMajority(scene, app, type) && running.length - 1 <= hosts / 2)
-    yield* everyHost('no majority left');
+  if (isSingleton(app, type) && running.length - 1 <= hosts / 2) yield* everyHost('no majority left');
   if (pin === undefined && volumes.length === 0) yield* dynoNeeds(scene, app, type);
 }
 

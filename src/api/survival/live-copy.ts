@@ -15,9 +15,7 @@ import type { LiveCopyResource, VerificationResource } from './live-copy-types.t
 import { NOT_VERIFIED, type VerificationFact } from '../../lib/reports/mirror.ts';
 import { isoTime } from '../time.ts';
 import { diskTrouble } from '../../lib/limits/disk-need.ts';
-import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
-import { WAIT_MS, wantedWaitMs } from '../../data/live-copies/failover-wait.ts';
-import { haveUpgraded } from '../../upgraded.ts';
+import { wantedWaitMs } from '../../data/live-copies/failover-wait.ts';
 
 /** The writer, the holder of the mirror, and a witness. */
 export const FAILOVER_HOSTS_MIN = 3;
@@ -35,8 +33,7 @@ export function liveCopyOf(
   const isPreparing = failsOver(volume) && obstacle === null && !hasWitness(peers, owned);
   const why = isPreparing ? 'the other hosts have not confirmed its lease and its copy yet' : obstacle;
   const waitMs = volume.mirror.roles?.waitMs;
-  const changesWait =
-    failsOver(volume) && why === null && waitMs !== undefined && waitMs !== wantedWaitMs(view, owned);
+  const changesWait = failsOver(volume) && why === null && waitMs !== wantedWaitMs(view, owned);
   // The holder can report a current copy a moment before the writer reports on its verification.
   const isAwaited = status?.isCurrent === true && !status.isKnownWhole && isAlive(peers, writerOf(volume));
   const verification = status?.verification ?? (isAwaited ? NOT_VERIFIED : null);
@@ -44,7 +41,7 @@ export function liveCopyOf(
     state: stateOf(status),
     peer: status && peerRef(view, status.peer),
     failover: volume.mirror.failover,
-    ...(failsOver(volume) && { failover_wait_seconds: failoverWaitMs(view, peers, owned) / 1_000 }),
+    ...(failsOver(volume) && { failover_wait_seconds: failoverWaitMs(view, owned) / 1_000 }),
     ...(volume.mirror.inherits === 'all' && { inherited: true }),
     age_seconds: status?.ageSeconds ?? null,
     sent_bytes: status?.sentBytes ?? null,
@@ -62,10 +59,9 @@ export function liveCopyOf(
 }
 
 /** The wait in force. While the roles are out of sync, the one that they will get. */
-export function failoverWaitMs(view: View, peers: readonly PeerStatus[], owned: OwnedVolume): number {
+export function failoverWaitMs(view: View, owned: OwnedVolume): number {
   const roles = owned.volume.mirror?.roles;
-  if (roles?.isInSync === true) return roles.waitMs ?? WAIT_MS.fast;
-  return haveUpgraded(peers, FORMAT_WITH_PLEDGES) ? wantedWaitMs(view, owned) : WAIT_MS.fast;
+  return (roles?.isInSync === true ? roles.waitMs : undefined) ?? wantedWaitMs(view, owned);
 }
 
 export function hostCount({ members }: Pick<View, 'members'>): number {

@@ -1,6 +1,7 @@
 import type { PeerId, ProcessType } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
+import { isSingleton } from '../../ledger/apps/placement-rules.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import { slugFor } from '../../ledger/releases/type-images.ts';
 import { slugOn } from '../../ledger/releases/variants.ts';
@@ -11,15 +12,7 @@ import { peersByPlace, placesOf } from '../../hosts/nearness/places.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import { liveApps } from '../app.ts';
 import { peerRef } from '../peer-names.ts';
-import {
-  appLossOf,
-  needsMajority,
-  renewersOf,
-  volumesOf,
-  wantedTypes,
-  wouldFailOver,
-  type Scene,
-} from './app-losses.ts';
+import { appLossOf, renewersOf, volumesOf, wantedTypes, wouldFailOver, type Scene } from './app-losses.ts';
 import type { AppLoss, UplinkLoss } from './loss-types.ts';
 
 /** The hosts that could still reach each other. */
@@ -70,8 +63,7 @@ function typeBreaks(scene: Scene, side: Side, app: App, type: ProcessType): Brea
   if (volumes.some((owned) => !side.has(writerOf(owned.volume)) && !movesTo(scene, side, owned)))
     return ['volume across the uplink'];
   const takesOver = volumes.some(({ volume }) => !side.has(writerOf(volume)));
-  if ((takesOver || needsMajority(scene, app, type)) && side.size <= scene.hosts / 2)
-    return ['no majority left'];
+  if ((takesOver || isSingleton(app, type)) && side.size <= scene.hosts / 2) return ['no majority left'];
   if (volumes.map(renewersOf).some((hosts) => hosts.length > 0 && !hosts.some((host) => side.has(host))))
     return ["volume's live copy and witness across the uplink"];
   return dynoBreaks(side, app, type);

@@ -136,7 +136,7 @@ export function takeOver(
   const parts = tiedVolumes(view, owned).flatMap(({ app, volume }) => {
     const held = here.held.find((each) => each.volume === volume.id);
     if (held?.instant == null || writerOf(volume) !== writerOf(owned.volume)) return [];
-    const isFenced = cause === 'failover' && volume.mirror?.roles?.waitMs !== undefined;
+    const isFenced = cause === 'failover';
     const asOf = Math.max(0, Math.floor(here.now - ageMsOf(volume, held.instant, here.now)));
     return {
       app: app.id,

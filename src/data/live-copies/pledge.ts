@@ -10,6 +10,8 @@
  *    accepts one only when its lease has ended and its dynos have exited.
  * 4. For a bad disk, the holder may win early. That ends all renewals. It then moves the volume only after the writer
  *    has confirmed that its dynos have exited, or after the whole wait.
+ * 5. Roles from before format 17 have no `waitMs`. Nobody pledges or takes over under them. While they are in sync, the
+ *    writer has no lease, and at once asks to go on alone.
  *
  * `src/data/roles/live-copies/step-mirror.ts` votes, and `src/peer/leases/pledges-part.ts` renews, which never waits for a disk.
  * All times are the host's uptime in ms.
@@ -18,6 +20,9 @@ import type { VolumeId } from '../../ids.ts';
 import { digest } from '../../ledger/codec.ts';
 import { leaseMsOf } from './failover-wait.ts';
 import type { Stance } from './stance.ts';
+
+/** In one message. */
+export const PLEDGE_KEYS_MAX = 200;
 
 /** A `pledge` repeats the request, with the keys that it grants. Only the run of the agent that asked reads `askedAt`. */
 export type PledgeMessage = {

@@ -7,7 +7,7 @@
  * 2. The holder counts from before it asked, and for less time than the voters do. Its lease therefore ends first.
  * 3. A guard outside the agent kills the dyno at that time (`agent/dynos/runtimes/lib/lease-guard.sh`).
  *
- * Volumes have the same guards, but other voters (`pledge.ts`).
+ * Volumes have the same guards, but other voters (`src/data/live-copies/pledge.ts`).
  *
  * A lease that has ended is never renewed. All times are the host's uptime in ms, and no time is sent to other peers.
  */
@@ -22,8 +22,6 @@ export const WARNING_MS = 3_000;
 /** How long a first request waits for votes, which must reach the voters' disks. */
 export const ROUND_MS = 5_000;
 export const RETRY_MS = 500;
-/** In one message. */
-export const RENEWALS_MAX = 200;
 
 /** One dyno's bid for a slot. A dyno that loses a vote tries again with a higher fencing token. */
 export type Bid = { readonly slot: SlotKey; readonly dyno: DynoId; readonly token: number };
@@ -45,9 +43,7 @@ export type LeaseVote = {
   readonly vote: Vote;
   readonly highest: number;
 };
-/** The renewals of all of a peer's volumes, or the votes on them. Each part counts as if it had come alone. */
-export type Renewals = { readonly t: 'renewals'; readonly parts: readonly (LeaseAsk | LeaseVote)[] };
-export type LeaseMessage = LeaseAsk | LeaseVote | Renewals | (Bid & { readonly t: 'lease-release' });
+export type LeaseMessage = LeaseAsk | LeaseVote | (Bid & { readonly t: 'lease-release' });
 
 export type Round = {
   /** Random, so that a vote meant for an earlier agent does not count. */
@@ -57,7 +53,7 @@ export type Round = {
   readonly votes: ReadonlyMap<PeerId, Vote>;
 };
 
-/** A lease that a local dyno or copy holds or wants. */
+/** A lease that a local dyno holds or wants. */
 export type Lease = Bid & {
   /** Null until it is granted. */
   readonly until: number | null;
@@ -70,7 +66,7 @@ export type Lease = Bid & {
   readonly why: LeaseWait | null;
 };
 
-/** What the guard of a dyno on volumes was last told, which may be Infinity. `leases` names their bidders. */
+/** What the guard of a dyno on volumes was last told, which may be Infinity. `leases` has the key of each copy, and the id of a singleton. */
 export type Guard = { readonly leases: readonly DynoId[]; readonly until: number; readonly isEnding?: true };
 
 export function newLease({ slot, dyno, token }: Bid, until: number | null = null): Lease {

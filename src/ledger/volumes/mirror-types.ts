@@ -31,7 +31,7 @@ export type Handover =
       readonly cause: 'failover' | 'forced';
       /** The instant of the promoted mirror, in wall ms. */
       readonly asOf: number;
-      /** The previous writer's dynos had stopped. Otherwise they may still hold a lease from the majority. */
+      /** The previous writer's dynos had stopped. Only a failover under roles without `waitMs` lacks it. */
       readonly isFenced?: true;
     };
 

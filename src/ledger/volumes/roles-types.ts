@@ -33,7 +33,7 @@ export type Roles = {
   readonly overruled: readonly string[];
   /** Equals `version` if a mirror's writer wanted to leave sync, but could not hold a vote. */
   readonly lapsedVersion?: number;
-  /** How long the voters of a mirror pledge to allow no takeover. Absent while the cluster has an older agent. */
+  /** How long the voters of a mirror pledge to allow no takeover. Absent in roles from before format 17. */
   readonly waitMs?: number;
   /** The mirror claimed the volume without that wait, so the writer's dynos may still run. */
   readonly isEarly?: boolean;

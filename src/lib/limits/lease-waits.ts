@@ -1,4 +1,4 @@
-/** How long a voter keeps its promise to a singleton or a volume. See `src/dynos/leases/lease.ts`. */
+/** How long a voter keeps its promise to a singleton. See `src/dynos/leases/lease.ts`. */
 export const PROMISE_MS = 30_000;
 
 /** Why a dyno has no lease yet. A normal wait ends without help. */
@@ -8,11 +8,6 @@ export const NORMAL_WAITS = {
   taken: `The singleton's previous lease has not ended yet, which takes up to ${PROMISE_MS / 1_000} s`,
   abstained: `A singleton waits ${PROMISE_MS / 1_000} s after agents start or hosts join or leave`,
   stopping: "The singleton's previous dyno has not stopped yet",
-} as const;
-
-export const NORMAL_VOLUME_WAITS = {
-  taken: `The volume's previous host may still write to it until its lease ends, which takes up to ${PROMISE_MS / 1_000} s`,
-  abstained: `A volume with automatic failover waits ${PROMISE_MS / 1_000} s after agents start or hosts join or leave`,
 } as const;
 
 /** The three waits can follow each other. */

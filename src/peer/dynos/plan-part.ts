@@ -1,4 +1,3 @@
-import { RETRY_MS } from '../../dynos/leases/lease.ts';
 import { travelMs } from '../../hosts/membership/timing.ts';
 import { databaseHosts } from '../../dynos/placement/near-database.ts';
 import { nextPlacementWake, planPlacement } from '../../dynos/placement/plan.ts';
@@ -11,7 +10,7 @@ import { sleepsHere } from './sleep-part.ts';
 import type { PeerState } from '../state.ts';
 import type { Work } from '../work.ts';
 import { isBehind } from './outdated-part.ts';
-import { awaitsLease, overtakesLease } from '../leases/leased-writers.ts';
+import { awaitsLease } from '../leases/leased-writers.ts';
 import { awaitingSlugs, changingDynos } from './busy-dynos.ts';
 import { followMode } from '../leases/follow-mode.ts';
 import { asksNewDynos } from '../../ledger/outcomes/must-answer.ts';
@@ -107,11 +106,7 @@ function place(work: Work): void {
   );
   state.placement = plan.state;
   if (plan.unplaced.length > 0 || state.unplaced.length > 0) state.unplaced = plan.unplaced;
-  for (const action of plan.actions) {
-    if (action.tag === 'start' && action.slot.volumes.some((mount) => overtakesLease(state, mount, now)))
-      state.routineAt = Math.min(state.routineAt, now.mono + RETRY_MS);
-    else act(work, action);
-  }
+  for (const action of plan.actions) act(work, action);
   for (const { dyno } of awaitingSlugs(state.dynos)) {
     if (!plan.actions.some((action) => action.tag === 'stop' && action.dyno === dyno))
       onDyno(work, dyno, { tag: 'spared' });

@@ -1,10 +1,11 @@
 import { failsOver } from '../../ledger/volumes/holders.ts';
+import { isPledged } from '../../ledger/volumes/roles.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { WAIT_MS } from '../../data/live-copies/failover-wait.ts';
 import { votersOf } from '../../data/roles/ballot.ts';
 import { pledgedMs } from '../mirror-world.ts';
 import type { PeerState } from '../state.ts';
-import { latestRoles, needsMajority } from './volume-terms.ts';
+import { latestRoles } from './volume-terms.ts';
 import type { StopOutcome } from '../../interfaces/old-hosts.ts';
 
 type Moment = {
@@ -26,9 +27,7 @@ export function forcedWaitMs(state: PeerState, owned: OwnedVolume, { stop, now, 
   // A removed host may be in a thief's hands, so it must not block a recovery for ever.
   const isMember = state.fold.view.members.get(peer)?.state === 'member';
   if (!failsOver(owned.volume)) return isOn && isMember ? Infinity : 0;
-  // The next dyno waits for this kind of lease by itself.
-  if (needsMajority(state, { volume: owned.volume.id })) return 0;
-  if (!roles.isInSync) return isOn && isMember && roles.primary.peer === peer ? Infinity : 0;
+  if (!isPledged(roles)) return isOn && isMember && roles.primary.peer === peer ? Infinity : 0;
   if (!isOn && roles.waitMs !== WAIT_MS.fast) return 0;
   if (votersOf(roles).includes(state.self)) return pledgedMs(state, owned, roles, uptime);
   // Other hosts see no renewals, but those have ended by the time that the writer counts as silent.

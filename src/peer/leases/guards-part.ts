@@ -4,10 +4,9 @@
  */
 import type { LeaseEvent } from '../../dynos/life/types.ts';
 import type { DynoId } from '../../ids.ts';
-import { LEASE_MS, newLease, WARNING_MS, type Guard } from '../../dynos/leases/lease.ts';
-import { bidderOf, isReplaced, type Bidder, type Mount } from '../../dynos/leases/volume-lease.ts';
+import { LEASE_MS, WARNING_MS, type Guard } from '../../dynos/leases/lease.ts';
+import { isReplaced, leaseKeyOf, type Mount } from '../../dynos/leases/volume-lease.ts';
 import { failsOver } from '../../ledger/volumes/holders.ts';
-import { isPledged } from '../../ledger/volumes/roles.ts';
 import { PROMISE_MS, type LeaseWait } from '../../lib/limits/lease-waits.ts';
 import { hasGuard } from '../../lib/limits/needs-lease.ts';
 import { uptimeOf } from '../../step.ts';
@@ -16,8 +15,14 @@ import { onDyno } from '../dynos/dynos-part.ts';
 import type { PeerEvent } from '../events.ts';
 import type { PeerState } from '../state.ts';
 import { withEntry, withoutEntry, type Work } from '../work.ts';
-import { explainEnd } from './lease-obstacle.ts';
-import { isYielded, leaseEndOf, mirroredAt, needsMajority, pledgeOf, whyNoLease } from './volume-terms.ts';
+import {
+  awaitsFormerWriter,
+  isYielded,
+  leaseEndOf,
+  mirroredAt,
+  pledgeOf,
+  whyNoLease,
+} from './volume-terms.ts';
 
 /** A local dyno that runs on volumes under a guard, or is ready to. */
 export type Writer = { readonly dyno: DynoId; readonly mounts: readonly Mount[] };
@@ -52,8 +57,8 @@ export function tendGuards(work: Work, writers: readonly Writer[]): number {
   return Math.min(...state.guards.values().map(({ until }) => until - WARNING_MS));
 }
 
-export function isGuarded({ guards }: PeerState, { dyno }: Bidder): boolean {
-  return guards.values().some(({ leases }) => leases.includes(dyno));
+export function isGuarded({ guards }: PeerState, key: DynoId): boolean {
+  return guards.values().some(({ leases }) => leases.includes(key));
 }
 
 /** The dyno must not be running. */
@@ -61,22 +66,9 @@ export function dropGuard({ state }: Work, dyno: DynoId): void {
   if (state.guards.has(dyno)) state.guards = withoutEntry(state.guards, dyno);
 }
 
-/** A dyno that still runs proves that the last agent did not release its leases, so they last at least `until`. */
-export function adoptGuard(
-  { state, now }: Work,
-  dyno: DynoId,
-  mounts: readonly Mount[],
-  until: number,
-): void {
+export function adoptGuard({ state }: Work, dyno: DynoId, mounts: readonly Mount[], until: number): void {
   if (!mounts.some(hasGuard)) return;
   state.guards = withEntry(state.guards, dyno, { leases: leasesOf(state, { dyno, mounts }), until });
-  if (until > uptimeOf(now) + LEASE_MS) return;
-  for (const bidder of mounts.filter((mount) => needsMajority(state, mount)).map(bidderOf)) {
-    const known = state.leases.get(bidder.dyno);
-    if (until <= (known?.until ?? 0)) continue;
-    const token = Math.max(state.voter.fences[bidder.slot] ?? 0, known?.token ?? 0, Math.floor(now.wall)) + 1;
-    state.leases = withEntry(state.leases, bidder.dyno, newLease({ ...bidder, token }, until));
-  }
 }
 
 export function onOneOffMounts(work: Work, event: PeerEvent & { tag: 'mounted' | 'unmounted' }): void {
@@ -104,6 +96,7 @@ function tendGuard(work: Work, writer: Writer): void {
   const own = state.leases.get(dyno)?.until ?? guard?.until ?? -Infinity;
   const until = Math.min(...ends, isSingleton(state, dyno) ? own : Infinity);
   if (guard === undefined) {
+    if (mounts.some((mount) => awaitsFormerWriter(state, mount, now))) return;
     if (until > now + LEFT_MS_MIN) return setGuard(work, dyno, { leases: leasesOf(state, writer), until });
     const why = whyUnleased(state, mounts);
     if (why !== null) onDyno(work, dyno, { tag: 'leaseDenied', why });
@@ -111,14 +104,20 @@ function tendGuard(work: Work, writer: Writer): void {
   }
   // The guard has killed its dyno, or its file is lost. Either way, it obeys no new end.
   const isDeaf = now >= guard.until;
-  const taken = mounts.find((mount) => isReplaced(state.fold, bidderOf(mount)) || isYielded(state, mount));
+  const taken = mounts.find((mount) => isReplaced(state.fold, mount) || isYielded(state, mount));
   const ending =
     taken ??
     mounts.find((mount, at) => now >= (ends[at] ?? 0) - WARNING_MS || (isDeaf && mayFailOver(state, mount)));
   if (until !== guard.until && !isDeaf) setGuard(work, dyno, { ...guard, until });
   if (ending === undefined || guard.isEnding === true) return;
   state.guards = withEntry(state.guards, dyno, { ...guard, ...state.guards.get(dyno), isEnding: true });
-  tell(work, dyno, { tag: 'leaseEnding', why: explainEnd(state, bidderOf(ending), taken !== undefined) });
+  tell(work, dyno, { tag: 'leaseEnding', why: explainEnd(state, ending, taken !== undefined) });
+}
+
+function explainEnd(state: PeerState, mount: Mount, isTakenOver: boolean): string {
+  const volume = mirroredAt(state, mount)?.volume;
+  const lease = `the lease of ${volume === undefined ? 'a volume' : `volume "${volume.name}"`}`;
+  return isTakenOver ? `Another copy takes over ${lease}` : `Too few hosts renewed ${lease}`;
 }
 
 /** Without a new lease, a guard keeps the end that it has. */
@@ -127,7 +126,7 @@ function endFor({ state, now }: Work, mount: Mount, guard: Guard | undefined): n
   if (guard === undefined || end > uptimeOf(now)) return end;
   const volume = mirroredAt(state, mount)?.volume;
   const roles = volume && pledgeOf(state, volume)?.roles;
-  const isBound = (roles !== undefined && isPledged(roles)) || isYielded(state, mount);
+  const isBound = roles?.isInSync === true || isYielded(state, mount);
   return guard.until === Infinity && isBound ? uptimeOf(now) + GRACE_MS : guard.until;
 }
 
@@ -144,7 +143,7 @@ function setGuard(work: Work, dyno: DynoId, guard: Guard): void {
 }
 
 function leasesOf(state: PeerState, { dyno, mounts }: Writer): readonly DynoId[] {
-  return [...mounts.map((mount) => bidderOf(mount).dyno), ...(isSingleton(state, dyno) ? [dyno] : [])];
+  return [...mounts.map(leaseKeyOf), ...(isSingleton(state, dyno) ? [dyno] : [])];
 }
 
 function isSingleton({ dynos }: PeerState, dyno: DynoId): boolean {

@@ -1,24 +1,22 @@
-import { bidderOf, type Mount } from '../../dynos/leases/volume-lease.ts';
-import { isTaken } from '../../dynos/leases/voter.ts';
+import { leaseKeyOf, type Mount } from '../../dynos/leases/volume-lease.ts';
 import { failsOver } from '../../ledger/volumes/holders.ts';
 import { hasGuard } from '../../lib/limits/needs-lease.ts';
 import { uptimeOf, type Now } from '../../step.ts';
 import type { PeerState } from '../state.ts';
-import { doAllPledge, leaseEndOf, mirroredAt, needsMajority } from './volume-terms.ts';
+import { leaseEndOf, mirroredAt } from './volume-terms.ts';
 
 /** Whether a lease would bind all local dynos on the copy. While the volume fails over, no other dyno starts. */
 export function areWritersLeased(state: PeerState, mount: Mount, uptime: number): boolean {
   const { dynos, oneOffMounts, runtimeDown, guards } = state;
   const isSafe = (mounts: readonly Mount[]): boolean =>
     mounts.some(hasGuard) || mounts.every(({ volume }) => volume !== mount.volume);
-  const own = [...guards.values()].filter(({ leases }) => leases.includes(bidderOf(mount).dyno));
+  const own = [...guards.values()].filter(({ leases }) => leases.includes(leaseKeyOf(mount)));
   // A runtime that is away may have dynos that missed their signal.
   return (
     runtimeDown === null &&
     dynos.values().every(({ slot }) => isSafe(slot.volumes)) &&
     oneOffMounts.values().every(isSafe) &&
-    own.every(({ until }) => until > uptime) &&
-    (!needsMajority(state, mount) || leaseEndOf(state, mount) > uptime)
+    own.every(({ until }) => until > uptime)
   );
 }
 
@@ -28,20 +26,10 @@ export function evadesLease(state: PeerState, mounts: readonly Mount[]): boolean
   return !mounts.some(hasGuard) && volumes.some(failsOver);
 }
 
-/** Whether a mount without a lease would meet dynos on the previous copy, because failover ended just after a takeover. */
-export function overtakesLease({ voter }: PeerState, mount: Mount, now: Now): boolean {
-  return mount.isLeased !== true && isTaken(voter, { ...bidderOf(mount), token: 0 }, uptimeOf(now));
-}
-
 export function awaitsLease(state: PeerState, mount: Mount, now: Now): boolean {
   return hasGuard(mount) && !holdsLease(state, mount, now);
 }
 
 export function holdsLease(state: PeerState, mount: Mount, now: Now): boolean {
   return leaseEndOf(state, mount) > uptimeOf(now);
-}
-
-/** How much longer this peer would refuse a volume's next writer a lease. A planned move stops no dyno before that. */
-export function abstainsForMs(state: PeerState, now: Now): number {
-  return doAllPledge(state) ? 0 : Math.max(0, state.voter.abstainsUntil - uptimeOf(now));
 }

@@ -3,20 +3,15 @@ import type { DynoId, PeerId } from '../../ids.ts';
 import { LEASE_MS, newLease, RENEW_MS, RETRY_MS, ROUND_MS, WARNING_MS } from '../../dynos/leases/lease.ts';
 import type { Lease, LeaseAsk, LeaseMessage, LeaseVote, Round } from '../../dynos/leases/lease.ts';
 import { releasePromise } from '../../dynos/leases/voter.ts';
-import { bidderOf, isReplaced, isVolumeBid, leasableVolumes } from '../../dynos/leases/volume-lease.ts';
-import type { Bidder } from '../../dynos/leases/volume-lease.ts';
-import { FORMAT_WITH_HEARTBEATS } from '../../ledger/format.ts';
-import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { WantedSlot } from '../../dynos/placement/types.ts';
 import { uptimeOf } from '../../step.ts';
 import { busyDynos } from '../dynos/busy-dynos.ts';
 import { onDyno } from '../dynos/dynos-part.ts';
-import { dropGuard, isGuarded, localWriters, tendGuards, type Writer } from './guards-part.ts';
+import { dropGuard, isGuarded, localWriters, tendGuards } from './guards-part.ts';
 import { awaitsLease } from './leased-writers.ts';
 import type { PeerState } from '../state.ts';
-import { explainDefeat, explainEnd, leaseObstacle } from './lease-obstacle.ts';
+import { explainDefeat, leaseObstacle } from './lease-obstacle.ts';
 import { COUNT_MAX } from '../parsing/read-fields.ts';
-import { sendJoined } from './send-joined.ts';
 import { answerAsk, followElectorate, releaseBid, tellVoters } from './voter-part.ts';
 import { isMadeFrom, random, withEntry, withoutEntry, type Work } from '../work.ts';
 import type { LeaseWait } from '../../lib/limits/lease-waits.ts';
@@ -25,7 +20,6 @@ import { travelMs } from '../../hosts/membership/timing.ts';
 import { verdictOf } from '../../hosts/membership/membership.ts';
 import { hasGuard } from '../../lib/limits/needs-lease.ts';
 import { askForPledges } from './pledges-part.ts';
-import { needsMajority } from './volume-terms.ts';
 
 /** The resolution of /proc/uptime. */
 const UPTIME_STEP_MS = 10;
@@ -51,21 +45,14 @@ export function tendLeases(work: Work): void {
 function tendAll(work: Work): number {
   const { state } = work;
   const writers = localWriters(state);
-  const copies = wantedCopies(state, writers);
   for (const lease of state.leases.values()) {
-    if (state.dynos.has(lease.dyno) || copies.has(lease.dyno) || isGuarded(state, lease)) continue;
+    if (state.dynos.has(lease.dyno) || isGuarded(state, lease.dyno)) continue;
     // A singleton that was started, and whose exit nobody saw, may still run. Its lease must run out.
-    if (lease.until === null || isVolumeBid(lease)) releaseBid(work, lease);
+    if (lease.until === null) releaseBid(work, lease);
     state.leases = withoutEntry(state.leases, lease.dyno);
   }
   const renewAt = askForPledges(work);
-  let mayRest = copies.size === 0;
-  const tended = [...copies.values()].filter((bidder) => !letsRunOut(state, bidder));
-  renewTogether(work, tended);
-  for (const bidder of tended) {
-    const lease = state.leases.get(bidder.dyno) ?? newLease({ ...bidder, token: 0 });
-    tend(work, hasEnded(work, lease) ? newLease(lease) : lease, null);
-  }
+  let mayRest = true;
   for (const life of busyDynos(state).leased) {
     if (life.slot.singleton !== true || life.state.tag === 'fetching' || life.state.tag === 'crashed')
       continue;
@@ -87,55 +74,8 @@ export function releaseExited(work: Work, dyno: DynoId): void {
 
 export function onLeaseMessage(work: Work, from: PeerId, message: LeaseMessage): void {
   if (message.t === 'lease-vote') return onVote(work, from, message);
-  if (message.t === 'renewals') {
-    const votes: LeaseVote[] = [];
-    for (const part of message.parts) {
-      if (part.t === 'lease-vote') onVote(work, from, part);
-      else votes.push(answerAsk(work, part));
-    }
-    return sendJoined(work, from, votes);
-  }
   if (message.t === 'lease-release') work.state.voter = releasePromise(work.state.voter, message);
   else work.effects.push({ tag: 'send', to: from, message: answerAsk(work, message) });
-}
-
-/**
- * Renews all volumes once the first is due, in one message per voter. An early renewal is safe. A lease whose last round
- * failed asks alone, which a voter also understands if it has just gone back to an older version.
- */
-function renewTogether(work: Work, bidders: readonly Bidder[]): void {
-  const { state } = work;
-  const held = bidders
-    .flatMap(({ dyno }) => state.leases.get(dyno) ?? [])
-    .filter((lease) => lease.until !== null && lease.round === null && !hasEnded(work, lease));
-  if (held.length < 2 || held.every(({ dueAt }) => uptimeOf(work.now) < dueAt)) return;
-  const asks: LeaseAsk[] = [];
-  for (const lease of held) ask(work, lease, (message) => asks.push(message));
-  for (const to of state.electorate.peers.filter((peer) => state.connected.has(peer))) {
-    if ((state.facts.get(to)?.format ?? 0) >= FORMAT_WITH_HEARTBEATS) sendJoined(work, to, asks);
-    else for (const message of asks) work.effects.push({ tag: 'send', to, message });
-  }
-}
-
-/** A move frees the lease as soon as the dynos have exited, so that the next writer finds it free. */
-function wantedCopies(state: PeerState, writers: readonly Writer[]): ReadonlyMap<DynoId, Bidder> {
-  const wanted = writers
-    .flatMap(({ mounts }) => mounts.filter((mount) => needsMajority(state, mount)).map(bidderOf))
-    .filter((each) => !isReplaced(state.fold, each));
-  for (const { volume } of leasableVolumes(state.fold.view.apps).values()) {
-    const isLeaving = state.stopping || (volume.hold === 'move' && volume.ready);
-    if (writerOf(volume) === state.self && !isLeaving && needsMajority(state, { volume: volume.id }))
-      wanted.push(bidderOf({ volume: volume.id, copy: volume.place.copy }));
-  }
-  return new Map(wanted.map((bidder) => [bidder.dyno, bidder]));
-}
-
-/** Dynos on a bad disk may never exit. If the mirror can take over, the wait for the lease's end therefore begins early. */
-function letsRunOut({ resources, fold, self }: PeerState, { slot }: Bidder): boolean {
-  const { trouble, isStalled = false } = resources?.disk ?? {};
-  if (trouble === undefined && !isStalled) return false;
-  const roles = leasableVolumes(fold.view.apps).get(slot)?.volume.mirror?.roles;
-  return roles !== undefined && (roles.primary.peer !== self || (isStalled && roles.isInSync));
 }
 
 /** An adopted dyno already has a token. If only its guard knows when its lease ends, `until` is an upper bound. */
@@ -146,14 +86,14 @@ function firstLease({ state, now }: Work, { dyno, slot, token }: DynoLife): Leas
 
 function tendSingleton(work: Work, { dyno, slot, state }: DynoLife, lease: Lease): void {
   if (lease.until !== null && uptimeOf(work.now) >= lease.until - WARNING_MS)
-    onDyno(work, dyno, { tag: 'leaseEnding', why: explainEnd(work.state, lease) });
+    onDyno(work, dyno, { tag: 'leaseEnding', why: "Too few hosts renewed the singleton's lease" });
   if (state.tag !== 'leasing') return tend(work, lease, slot);
   // Volumes come first, so that two hosts cannot each hold one of the leases.
   if (slot.volumes.some((mount) => awaitsLease(work.state, mount, work.now))) return;
   tend(work, hasEnded(work, lease) ? newLease(lease) : lease, slot);
 }
 
-function tend(work: Work, lease: Lease, slot: WantedSlot | null): void {
+function tend(work: Work, lease: Lease, slot: WantedSlot): void {
   if (uptimeOf(work.now) < lease.dueAt || hasEnded(work, lease)) return;
   if (lease.until !== null) return ask(work, lease);
   if (lease.round !== null) return lose(work, lease, lease.round);
@@ -167,11 +107,7 @@ function nextToken({ now }: Work, { token, highest }: Lease): number {
   return Math.max(token + 1, highest + 1, Math.floor(now.wall));
 }
 
-function ask(
-  work: Work,
-  lease: Lease,
-  send: (message: LeaseAsk) => void = (message) => tellVoters(work, message),
-): void {
+function ask(work: Work, lease: Lease): void {
   const { slot, dyno, token } = lease;
   const { id: electorate, majority } = work.state.electorate;
   const askedAt = uptimeOf(work.now);
@@ -185,7 +121,7 @@ function ask(
   const message: LeaseAsk = { t: 'lease-ask', slot, dyno, token, round: id, electorate, isRenewal };
   // Our own vote is stored before any other can arrive.
   const own = answerAsk(work, message);
-  send(message);
+  tellVoters(work, message);
   onVote(work, work.state.self, own);
 }
 
@@ -213,7 +149,6 @@ function onVote(work: Work, from: PeerId, { dyno, round: id, vote, highest }: Le
 function win(work: Work, lease: Lease, { askedAt }: Round): void {
   const until = askedAt + LEASE_MS;
   keep(work, { ...lease, until, round: null, dueAt: askedAt + RENEW_MS, why: null });
-  // Placement keeps a volume's dynos until their successors can start.
   if (lease.until === null) work.replan = true;
   const life = work.state.dynos.get(lease.dyno);
   if (life !== undefined && !life.slot.volumes.some(hasGuard))
@@ -222,8 +157,8 @@ function win(work: Work, lease: Lease, { askedAt }: Round): void {
 
 /** Returns the votes, so that two bids cannot block each other. */
 function lose(work: Work, lease: Lease, round: Round): void {
-  if (!isGuarded(work.state, lease)) releaseBid(work, lease);
-  wait(work, lease, explainDefeat(work.state, lease, round));
+  if (!isGuarded(work.state, lease.dyno)) releaseBid(work, lease);
+  wait(work, lease, explainDefeat(round));
 }
 
 function wait(work: Work, lease: Lease, why: LeaseWait): void {

@@ -1,10 +1,15 @@
 /* Asks for pledges and gives them; see `src/data/live-copies/pledge.ts`. */
 import type { ErrorRecord } from '../../errors.ts';
 import type { PeerId } from '../../ids.ts';
-import { RENEWALS_MAX, RETRY_MS } from '../../dynos/leases/lease.ts';
-import { jointKey, pledgeFrom, type Pledge, type PledgeMessage } from '../../data/live-copies/pledge.ts';
+import { RETRY_MS } from '../../dynos/leases/lease.ts';
+import {
+  jointKey,
+  PLEDGE_KEYS_MAX,
+  pledgeFrom,
+  type Pledge,
+  type PledgeMessage,
+} from '../../data/live-copies/pledge.ts';
 import type { Command } from '../../ledger/command.ts';
-import { FORMAT_WITH_QUIET_REST } from '../../ledger/format.ts';
 import { isPledged } from '../../ledger/volumes/roles.ts';
 import { leaseMsOf } from '../../data/live-copies/failover-wait.ts';
 import { votersOf } from '../../data/roles/ballot.ts';
@@ -42,7 +47,7 @@ export function askForPledges(work: Work): number {
     const keys = keysFor(state, to, votedOnBy(led, to));
     const ask = { t: 'pledge-ask', run: state.own.series, askedAt: Math.floor(now) } as const;
     while (keys.length > 0)
-      work.effects.push({ tag: 'send', to, message: { ...ask, keys: keys.splice(0, RENEWALS_MAX) } });
+      work.effects.push({ tag: 'send', to, message: { ...ask, keys: keys.splice(0, PLEDGE_KEYS_MAX) } });
   }
   state.pledgesAskedAt = now;
   state.pledgedBy = new Map();
@@ -101,10 +106,7 @@ function votedOnBy(pledges: readonly Pledge[], voter: PeerId): readonly Pledge[]
 /** Only a voter that has just granted exactly these leases gets the joint key. So one volume cannot hold up the rest. */
 function keysFor(state: PeerState, voter: PeerId, shared: readonly Pledge[]): string[] {
   const granted = state.pledgedBy.get(voter);
-  const knowsJoint = (state.facts.get(voter)?.format ?? 0) >= FORMAT_WITH_QUIET_REST;
-  return knowsJoint && shared.length > 1 && granted === jointKey(shared)
-    ? [granted]
-    : shared.map(({ key }) => key);
+  return shared.length > 1 && granted === jointKey(shared) ? [granted] : shared.map(({ key }) => key);
 }
 
 /** A lease that has missed a renewal asks more often. */

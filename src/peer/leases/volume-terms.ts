@@ -1,21 +1,18 @@
 import { verdictOf } from '../../hosts/membership/membership.ts';
 import type { Pledge } from '../../data/live-copies/pledge.ts';
-import { bidderOf, leasableVolumes, volumeSlot, type Mount } from '../../dynos/leases/volume-lease.ts';
-import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
+import { leasableVolumes, type Mount } from '../../dynos/leases/volume-lease.ts';
 import { failsOver } from '../../ledger/volumes/holders.ts';
 import type { Roles } from '../../ledger/volumes/roles-types.ts';
 import { firstRoles, isNewer, isPledged } from '../../ledger/volumes/roles.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import type { LeaseWait } from '../../lib/limits/lease-waits.ts';
-import { haveUpgraded } from '../../upgraded.ts';
-import { peerStatusesIn } from '../peer-statuses.ts';
 import type { PeerState } from '../state.ts';
 import { volumesById } from '../../data/live-copies/held-mirrors.ts';
 
 /** Undefined if the volume has never had a mirror. */
 export function mirroredAt({ fold }: PeerState, { volume }: Pick<Mount, 'volume'>): OwnedVolume | undefined {
-  return leasableVolumes(fold.view.apps).get(volumeSlot(volume));
+  return leasableVolumes(fold.view.apps).get(volume);
 }
 
 /** Undefined until this peer has read its votes, and while they are behind the ledger. */
@@ -29,20 +26,6 @@ export function latestRoles(state: PeerState, volume: Volume): Roles {
   return pledgeOf(state, volume)?.roles ?? volume.mirror?.roles ?? firstRoles(volume.place);
 }
 
-export function doAllPledge(state: PeerState): boolean {
-  return haveUpgraded(peerStatusesIn(state), FORMAT_WITH_PLEDGES);
-}
-
-/** Whether the volume still has the lease that older agents know; see `src/dynos/leases/volume-lease.ts`. */
-export function needsMajority(state: PeerState, mount: Pick<Mount, 'volume'>): boolean {
-  const volume = mirroredAt(state, mount)?.volume;
-  if (volume === undefined || !failsOver(volume)) return false;
-  const { isInSync, primary, waitMs } = latestRoles(state, volume);
-  if (isInSync || primary.copy !== volume.place.copy) return waitMs === undefined;
-  const hasLeasedPredecessor = volume.handover?.cause === 'failover' && volume.handover.isFenced !== true;
-  return (hasLeasedPredecessor && waitMs === undefined) || !doAllPledge(state);
-}
-
 /** Until which uptime this peer may write to its copy. Infinity if it needs no lease, and -Infinity if it lacks one. */
 export function leaseEndOf(state: PeerState, mount: Mount): number {
   const volume = mirroredAt(state, mount)?.volume;
@@ -50,9 +33,10 @@ export function leaseEndOf(state: PeerState, mount: Mount): number {
   if (volume === undefined)
     return volumesById(state.fold.view.apps).get(mount.volume) === null ? -Infinity : Infinity;
   if (volume.place.copy !== mount.copy || isYielded(state, mount)) return -Infinity;
-  if (needsMajority(state, mount)) return state.leases.get(bidderOf(mount).dyno)?.until ?? -Infinity;
   const [pledge, roles] = [pledgeOf(state, volume), latestRoles(state, volume)];
   if (isPledged(roles)) return pledge?.until ?? -Infinity;
+  // An agent before format 24 may take over under roles without a wait.
+  if (roles.isInSync && failsOver(volume)) return -Infinity;
   // The stored votes may be ahead of the ledger.
   return pledge === undefined && roles.follower !== null && failsOver(volume) ? -Infinity : Infinity;
 }
@@ -61,15 +45,22 @@ export function leaseEndOf(state: PeerState, mount: Mount): number {
 export function isYielded(state: PeerState, mount: Mount): boolean {
   const volume = mirroredAt(state, mount)?.volume;
   if (volume === undefined) return false;
-  const { primary, waitMs } = latestRoles(state, volume);
   return (
-    waitMs !== undefined && (primary.copy !== mount.copy || pledgeOf(state, volume)?.hasYielded === true)
+    latestRoles(state, volume).primary.copy !== mount.copy || pledgeOf(state, volume)?.hasYielded === true
+  );
+}
+
+/** A takeover under roles without a wait did not wait for the former writer, whose guards may outlast this agent's start. */
+export function awaitsFormerWriter(state: PeerState, mount: Mount, uptime: number): boolean {
+  const volume = mirroredAt(state, mount)?.volume;
+  if (volume?.handover?.cause !== 'failover' || volume.handover.isFenced === true) return false;
+  return (
+    failsOver(volume) && latestRoles(state, volume).waitMs === undefined && uptime < state.voter.abstainsUntil
   );
 }
 
 /** Why a mount without a lease has none. Null if one should come in a moment. */
 export function whyNoLease(state: PeerState, mount: Mount): LeaseWait | null {
-  if (needsMajority(state, mount)) return state.leases.get(bidderOf(mount).dyno)?.why ?? null;
   const { app, volume } = mirroredAt(state, mount) ?? {};
   if (app === undefined || volume === undefined) return null;
   const { follower, witness } = latestRoles(state, volume);

@@ -2,6 +2,7 @@ import { electorateOf } from '../../dynos/leases/electorate.ts';
 import type { Bid, LeaseAsk, LeaseMessage, LeaseVote } from '../../dynos/leases/lease.ts';
 import { isReplaced } from '../../dynos/leases/volume-lease.ts';
 import { castVote, joinElectorate, releasePromise } from '../../dynos/leases/voter.ts';
+import { mountOfMajorityBid } from '../../previous-release.ts';
 import { uptimeOf } from '../../step.ts';
 import type { Work } from '../work.ts';
 
@@ -13,10 +14,11 @@ export function followElectorate({ state, now }: Work): void {
 
 /** Votes on a request. Only a new token is stored, so renewals cost no write. */
 export function answerAsk({ state, effects, now }: Work, ask: LeaseAsk): LeaseVote {
-  // A writer that has not heard of a move could otherwise keep the lease from the new copy.
-  const { voter, vote } = isReplaced(state.fold, ask)
-    ? { voter: state.voter, vote: 'taken' as const }
-    : castVote(state.voter, ask, uptimeOf(now));
+  const mount = mountOfMajorityBid(ask);
+  const { voter, vote } =
+    mount !== null && isReplaced(state.fold, mount)
+      ? { voter: state.voter, vote: 'taken' as const }
+      : castVote(state.voter, ask, uptimeOf(now));
   const { fences } = voter;
   if (fences !== state.voter.fences) effects.push({ tag: 'persist', ops: [], records: { fences } });
   state.voter = voter;

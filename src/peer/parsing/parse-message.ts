@@ -1,10 +1,11 @@
 import { z } from 'zod';
+import { PLEDGE_KEYS_MAX } from '../../data/live-copies/pledge.ts';
 import { remembered } from '../../lib/collections/remembered.ts';
 import type { GossipMessage, PeerMessage } from '../messages.ts';
 import { FACTS_READERS } from './parse-deltas.ts';
 import { parseSwim } from './parse-swim.ts';
 import { COUNT_MAX, Flaw, listIn, textIn, type Fields } from './read-fields.ts';
-import { RENEWALS_MAX, VOTES } from '../../dynos/leases/lease.ts';
+import { VOTES } from '../../dynos/leases/lease.ts';
 
 // A frame holds a few hundred KiB; this only keeps one message from filling our maps.
 const ENTRIES_MAX = 100_000;
@@ -33,7 +34,7 @@ const leaseVote = z.object({
   vote: z.enum(VOTES),
   highest: count,
 });
-const pledge = { run: id, askedAt: count, keys: z.array(id).max(RENEWALS_MAX) };
+const pledge = { run: id, askedAt: count, keys: z.array(id).max(PLEDGE_KEYS_MAX) };
 const vector = record(z.number().int().min(0).max(Number.MAX_SAFE_INTEGER));
 const result = z.object({
   ok: z.literal(false),
@@ -58,12 +59,6 @@ const MESSAGES: { readonly [T in PeerMessage['t']]: Reader<PeerMessage & { t: T 
   ),
   'lease-ask': shaped(leaseAsk),
   'lease-vote': shaped(leaseVote),
-  renewals: shaped(
-    z.object({
-      t: z.literal('renewals'),
-      parts: z.array(z.discriminatedUnion('t', [leaseAsk, leaseVote])).max(RENEWALS_MAX),
-    }),
-  ),
   'lease-release': shaped(z.object({ t: z.literal('lease-release'), ...bid })),
   'pledge-ask': shaped(z.object({ t: z.literal('pledge-ask'), ...pledge })),
   pledge: shaped(z.object({ t: z.literal('pledge'), ...pledge })),

@@ -20,7 +20,7 @@ import { beginTurn } from '../../../src/data/roles/voting.ts';
 const [WRITER, HOLDER, WITNESS] = ['writer', 'holder', 'witness'] as [PeerId, PeerId, PeerId];
 const PLACE = { peer: WRITER, copy: 'volume' };
 const COPYING = withFollower(firstRoles(PLACE), { peer: HOLDER, copy: 'mirror' });
-const IN_SYNC = inSync(COPYING, WITNESS);
+const IN_SYNC = { ...inSync(COPYING, WITNESS), waitMs: 30_000 };
 const LAPSED = { ...IN_SYNC, lapsedVersion: IN_SYNC.version };
 const WON = swapped(IN_SYNC, 'failover')!;
 const AUTO = { isOn: true, peer: null, failover: 'auto' } as const;
@@ -42,7 +42,7 @@ const HEALTHY: MirrorWorld = {
   witnesses: () => [WITNESS],
   isNear: () => true,
   isLeaving: () => false,
-  wantedWaitMs: () => undefined,
+  wantedWaitMs: () => IN_SYNC.waitMs,
   pledgedMs: () => 0,
   hasFenced: () => true,
   doesRouterAnswer: () => false,
@@ -58,7 +58,6 @@ const HEALTHY: MirrorWorld = {
   heldPosition: () => POSITION,
   isWriterBehind: () => false,
   isHeldDamaged: () => false,
-  hasWriterStopped: () => false,
   isComplete: () => true,
   troubleOf: () => undefined,
   hasRoom: () => true,
@@ -111,7 +110,6 @@ describe('the holder claims the place of a lost writer', () => {
   timeTable({ self: HOLDER, ...LOST }, (_, wish) => wish?.primary.peer === HOLDER, [
     ['as the leases end', {}, 22],
     ['at once if it has won a tied volume', { claim: () => 'begun' }, 0],
-    ['later if the agent only restarts', { verdictOf: () => 'restarting' }, 60],
     ['later after its own reboot', REBOOTED, 180],
     ['later with a damaged file', { isHeldDamaged: () => true }, 180],
     ['later if the mirror has grown old meanwhile', OLD, 180],
@@ -123,7 +121,6 @@ describe('the holder claims the place of a lost writer', () => {
     ['never if the ledger bars it', { claim: () => 'barred' }, null],
     ['never out of sync', { published: COPYING }, null],
     ['never after a reboot and a lapse', { ...REBOOTED, published: LAPSED }, null],
-    ['never after a reboot without a confirmed position', { ...REBOOTED, confirmed: 0 }, null],
     ['and the witness never does it instead', { self: WITNESS }, null],
   ]);
 });
@@ -135,7 +132,11 @@ describe('the holder claims the place of a live writer', () => {
     ['whose files went back, even with an old mirror', { ...BEHIND, ...OLD }, 4],
     ['never while all is well', {}, null],
     ['never if both disks are full', { ...diskOf(WRITER, 'full'), hasRoom: () => false }, null],
-    ['never for a bad disk with an old mirror', { ...diskOf(WRITER, 'full'), ...OLD }, null],
+    [
+      'never for a bad disk with an old mirror',
+      { ...diskOf(WRITER, 'full'), heldAgeMs: () => 600_000 },
+      null,
+    ],
     ['never with an incomplete mirror', { ...BEHIND, heldAgeMs: () => Infinity }, null],
     ['never without a majority', { ...BEHIND, hasMajority: () => false }, null],
   ]);
@@ -156,12 +157,8 @@ describe('a holder that has won moves the volume', () => {
   timeTable({ self: HOLDER, published: WON, confirmed: 0, claim: () => 'won' }, asks('take'), [
     ['from a lost writer', LOST, 22],
     ['from a lost writer after its own reboot', { ...LOST, ...REBOOTED }, 180],
-    [
-      'after the last round of a stopped writer',
-      { ...diskOf(WRITER, 'full'), hasWriterStopped: () => true },
-      8,
-    ],
-    ['later if the writer does not stop', diskOf(WRITER, 'full'), 19],
+    ['after the last round of a stopped writer', diskOf(WRITER, 'full'), 8],
+    ['later if a failing disk sends none', { ...diskOf(WRITER, 'failing'), heldAgeMs: () => 600_000 }, 19],
     ['without a last round from a hung disk', diskOf(WRITER, 'hung'), 4],
     ['without a last round from older files', BEHIND, 4],
     ['never without the tied volumes', { ...LOST, claim: () => 'open' }, null],
@@ -454,7 +451,7 @@ describe('with pledges', () => {
       ['before the holder exits', leaving(HOLDER), 0],
       ['before the witness exits', leaving(WITNESS), 0],
       ['to change the wait', { wantedWaitMs: () => 30_000 }, 0],
-      ['for an older agent', { wantedWaitMs: () => undefined }, 0],
+      ['if its roles have no wait', { published: inSync(COPYING, WITNESS), ...UNFED }, 0],
       ['to change the witness', { witnesses: () => ['other' as PeerId] }, NEW_WITNESS_MS / 1_000],
       ['never while its disk hangs', { ...diskOf(WRITER, 'hung'), fedAgeMs: () => 60_001 }, null],
       ['never while all is well', {}, null],

@@ -7,14 +7,13 @@ import type { DynoId, PeerId } from '../../../src/ids.ts';
 import { electorateId, electorateOf } from '../../../src/dynos/leases/electorate.ts';
 import {
   LEASE_MS,
-  newLease,
   RENEW_MS,
   ROUND_MS,
   WARNING_MS,
   type LeaseAsk,
   type LeaseVote,
 } from '../../../src/dynos/leases/lease.ts';
-import { bidderOf, isReplaced } from '../../../src/dynos/leases/volume-lease.ts';
+import { leaseKeyOf } from '../../../src/dynos/leases/volume-lease.ts';
 import {
   castVote,
   createVoter,
@@ -25,11 +24,10 @@ import {
 import type { Command } from '../../../src/ledger/command.ts';
 import { PROMISE_MS } from '../../../src/lib/limits/lease-waits.ts';
 import { needsLease } from '../../../src/lib/limits/needs-lease.ts';
-import { startPeer } from '../../../src/peer/create.ts';
 import { onDyno } from '../../../src/peer/dynos/dynos-part.ts';
 import { isGuarded, onOneOffMounts } from '../../../src/peer/leases/guards-part.ts';
 import { leaseObstacle } from '../../../src/peer/leases/lease-obstacle.ts';
-import { areWritersLeased, holdsLease } from '../../../src/peer/leases/leased-writers.ts';
+import { areWritersLeased } from '../../../src/peer/leases/leased-writers.ts';
 import { onLeaseMessage, releaseExited, tendLeases } from '../../../src/peer/leases/leases-part.ts';
 import { answerAsk } from '../../../src/peer/leases/voter-part.ts';
 import { stepPeer } from '../../../src/peer/step-peer.ts';
@@ -51,7 +49,6 @@ import {
   VOLUME,
   volumeLedger,
 } from '../../data/volumes/volume-stage.ts';
-import { FORMAT_WITH_PLEDGES } from '../../../src/ledger/format.ts';
 
 const [DYNO, RIVAL] = ['dyno' as DynoId, 'rival' as DynoId];
 const SINGLETON = wantedSlot('blog/clock.1', { singleton: true });
@@ -82,13 +79,12 @@ const failOver = (from = AT_A, { peer, copy } = AT_B): Command => ({
 const bench = new Bench(0, { ops: volumeLedger().ops });
 for (const n of [1, 2]) meet(bench, new Bench(n));
 
-/** Peer A, whose dyno has its slug, in a cluster with an older agent. Only the uptime advances, as on a suspended host. */
+/** Peer A, whose dyno has its slug. Only the uptime advances, as on a suspended host. */
 function holderOf(slot: WantedSlot) {
   const ledger = volumeLedger();
   if (slot.volumes.length > 0) ledger.run({ type: 'volume.mirror', ...REF, wish: AUTO });
   const now = { mono: 0, wall: 0, uptime: START };
-  const own = { ...bench.state.own, format: FORMAT_WITH_PLEDGES - 1 };
-  const work = beginWork({ ...bench.state, own, fold: ledger.fold }, now);
+  const work = beginWork({ ...bench.state, fold: ledger.fold }, now);
   const { state, effects } = work;
   const life = beginLife({ dyno: DYNO, slot, claimedAt: { ms: 0, n: 0 }, crashes: 0 }, now).state;
   state.dynos = ChunkedMap.from([[DYNO, life] as const]);
@@ -193,12 +189,11 @@ describe('a voter', () => {
     ]);
   });
 
-  test('renews no lease of a copy that has been replaced, however long ago', () => {
-    const { work, state, run } = holderOf(WRITER);
+  test('renews for 0.24.0 no lease of a copy that has been replaced, however long ago', () => {
+    const { work, run } = holderOf(WRITER);
     run(failOver());
     run(failOver(AT_B, AT_C));
-    const bidders = [AT_A, AT_B, AT_C].map(({ copy }) => bidderOf({ volume: VOLUME, copy }));
-    expect(bidders.map((bidder) => isReplaced(state.fold, bidder))).toEqual([true, true, false]);
+    const bidders = [AT_A, AT_B, AT_C].map(({ copy }) => ({ dyno: leaseKeyOf({ volume: VOLUME, copy }) }));
     const votes = bidders.map((bidder) => answerAsk(work, { ...ASK, ...bidder, isRenewal: true }).vote);
     expect(votes).toEqual(['taken', 'taken', 'yes']);
   });
@@ -210,10 +205,9 @@ test('half of the members are not a majority, and a removed one does not vote', 
   expect(electorateOf(ledger.view.members)).toMatchObject({ peers: [A, B].toSorted(), majority: 2 });
 });
 
-describe.for([
-  ['a singleton', SINGLETON],
-  ['a dyno on a leased volume', WRITER],
-] as const)('%s', ([, slot]) => {
+describe('a singleton', () => {
+  const slot = SINGLETON;
+
   test('is dead before a rival can start, with the slowest clock, the fastest voter and the latest vote', () => {
     const [slowest, fastest, killMs] = [0.95, 1.05, 2_000];
     const { asks, now, vote, ends } = asking(slot);
@@ -313,15 +307,6 @@ test('a singleton waits for dynos of its type that run without a lease', () => {
   expect(waits()).toBe(true);
 });
 
-test('a singleton on a leased volume needs both leases, and dies with the first', () => {
-  const { now, vote, phase, ends } = asking({ ...WRITER, singleton: true });
-  now.uptime += 1_000;
-  vote();
-  expect(phase()).toBe('leasing');
-  vote();
-  expect(ends()).toEqual([END]);
-});
-
 describe('a volume that fails over', () => {
   test('makes its dynos need a lease', () => {
     const ledger = volumeLedger();
@@ -338,65 +323,15 @@ describe('a volume that fails over', () => {
     expect(holderOf({ ...WRITER, volumes: [UNLEASED] }).phase()).toBeUndefined();
   });
 
-  test('may be written only between the grant and the end of its lease', () => {
-    const { state, now, vote } = asking(WRITER);
-    const holds = (uptime: number, copy = MOUNT.copy) =>
-      holdsLease(state, { ...MOUNT, copy }, { ...now, uptime });
-    expect(holds(START)).toBe(false);
-    vote();
-    expect([holds(END - 1), holds(END), holds(START, AT_B.copy)]).toEqual([true, false, false]);
-  });
-
-  test('stops its dynos once another copy takes over, and keeps the lease until they exit', () => {
-    const { at, run, vote, phase, ends, hasReleased, asks } = running(WRITER);
-    at(START + RENEW_MS);
-    run(failOver());
-    vote();
-    at(START + 3 * RENEW_MS);
-    expect([phase(), ends(), hasReleased(), asks().length]).toEqual(['stopping', [END], false, 2]);
-  });
-
-  test('returns no votes of a lost round while a dyno may still run', () => {
-    const { at, vote, hasReleased } = running(WRITER);
-    at(END + 10_000);
-    for (const from of [B, C]) vote({ vote: 'taken' }, from);
-    expect(hasReleased()).toBe(false);
-  });
-
-  test.for([
-    [START, 1],
-    [END - WARNING_MS, 0],
-  ] as const)('starts no one-off dyno shortly before the end of the lease: at %i', ([uptime, count]) => {
-    const { work, at } = running(WRITER);
-    onOneOffMounts(work, { tag: 'mounted', dyno: RIVAL, mounts: [MOUNT] });
-    at(uptime);
-    expect(only(work.effects, 'oneOffLease')).toHaveLength(count);
-  });
-
   test.for([false, true])('counts a one-off dyno as a writer unless its exit was seen: %s', (hasExited) => {
     const { work, state } = holderOf(WRITER);
     onOneOffMounts(work, { tag: 'mounted', dyno: RIVAL, mounts: [MOUNT], leasedUntil: END });
     onOneOffMounts(work, { tag: 'unmounted', dyno: RIVAL, hasExited });
-    expect(isGuarded(state, bidderOf(MOUNT))).toBe(!hasExited);
-  });
-
-  test('keeps its lease through a restart of the agent only if a dyno still runs, and for no longer', () => {
-    const { state, life, now } = holderOf(WRITER);
-    const ends = [null, { status: 0, signal: null, outOfMemory: false }].map((exited) => {
-      const adopted = [{ ...life, listening: true, launchedAt: null, exited, leasedUntil: END - 1 }];
-      const { leases } = startPeer(
-        state,
-        { ...state.identity, format: FORMAT_WITH_PLEDGES - 1 },
-        { adopted, blobs: [] },
-        now,
-      ).state;
-      return leases.get(bidderOf(MOUNT).dyno)?.until ?? null;
-    });
-    expect(ends).toEqual([END - 1, null]);
+    expect(isGuarded(state, leaseKeyOf(MOUNT))).toBe(!hasExited);
   });
 
   test('is not fenced while any dyno may run without a guard', () => {
-    const { state, life } = running(WRITER);
+    const { state, life } = asking(WRITER);
     const changes: Partial<typeof state>[] = [
       {},
       {
@@ -415,18 +350,6 @@ describe('a volume that fails over', () => {
       false,
     ]);
   });
-});
-
-test('a joint renewal includes no lease that has ended or was never granted', () => {
-  const { state, at, asks } = holderOf(WRITER);
-  const mounts = ['a', 'b', 'ended', 'new'].map((copy) => ({ ...MOUNT, copy }));
-  const leases = [END, END, START, null].map((until, n) =>
-    newLease({ ...bidderOf(mounts[n]!), token: 5 }, until),
-  );
-  state.oneOffMounts = new Map([[RIVAL, mounts]]);
-  state.leases = new Map(leases.map((lease) => [lease.dyno, lease]));
-  at(START);
-  expect(asks().filter(({ token }) => token === 5)).toHaveLength(2);
 });
 
 test("a singleton's lease is released by its exit, and by no other event", () => {

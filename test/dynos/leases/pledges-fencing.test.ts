@@ -14,7 +14,7 @@ import { onOneOffMounts } from '../../../src/peer/leases/guards-part.ts';
 import { areWritersLeased } from '../../../src/peer/leases/leased-writers.ts';
 import { tendLeases } from '../../../src/peer/leases/leases-part.ts';
 import { onPledgeMessage, onStance, takeoverRefusal } from '../../../src/peer/leases/pledges-part.ts';
-import { leaseEndOf, mirroredAt, needsMajority } from '../../../src/peer/leases/volume-terms.ts';
+import { leaseEndOf, mirroredAt } from '../../../src/peer/leases/volume-terms.ts';
 import { pledgedMs } from '../../../src/peer/mirror-world.ts';
 import { stepPeer } from '../../../src/peer/step-peer.ts';
 import { beginWork } from '../../../src/peer/work.ts';
@@ -348,18 +348,22 @@ describe('a writer out of sync', () => {
   );
 });
 
-describe("the majority's lease still applies", () => {
-  test('under roles from an older agent, and while a member has one', () => {
-    const older = hostOf(A, ALONE);
-    older.state.own = { ...older.state.own, format: FORMAT_WITH_PLEDGES - 1 };
-    const hosts = [hostOf(A, IN_SYNC), hostOf(A, swapped(IN_SYNC, 'failover')!), older];
-    expect(hosts.map(({ end }) => end())).toEqual([-Infinity, -Infinity, -Infinity]);
+describe('under roles without a wait', () => {
+  test('the writer has no lease until it has left sync', () => {
+    const all = [IN_SYNC, swapped(IN_SYNC, 'failover')!, outOfSync(IN_SYNC)];
+    expect(all.map((roles) => hostOf(A, roles).end())).toEqual([-Infinity, -Infinity, Infinity]);
   });
 
-  test.for([false, true])('after a takeover, unless that was fenced: %s', (isFenced) => {
-    const { state, run } = hostOf(B);
+  test.for([false, true])('a new writer waits for the former one, unless that was fenced: %s', (isFenced) => {
+    const { work, run, at, told } = hostOf(B);
     run(takeover(isFenced ? { isFenced } : {}));
-    expect(needsMajority(state, MOUNT)).toBe(!isFenced);
+    run({ type: 'volume.ready', ...REF, by: B, copy: AT_B.copy });
+    work.state.voter = { ...work.state.voter, abstainsUntil: START + 1 };
+    onOneOffMounts(work, { tag: 'mounted', dyno: DYNO, mounts: [{ ...MOUNT, copy: AT_B.copy }] });
+    at(START);
+    expect(told()).toEqual(isFenced ? [Infinity] : []);
+    at(START + 1);
+    expect(told()).toEqual([Infinity]);
   });
 });
 

@@ -10,10 +10,10 @@ import { FAST_LAG_MS_MAX, WAIT_MS } from '../../live-copies/failover-wait.ts';
 /** How long the holder must itself have missed the writer. The pledges end a little later. */
 const CLAIM_MS = 22_000;
 const PATIENT_CLAIM_MS = WAIT_MS.patient - 20_000;
-/** The host of a restarting agent still has all writes. */
-const RESTART_MS = 60_000;
 /** Bounds the loss even if the writer could not record that the mirror fell behind. */
 export const TAKEOVER_AGE_MS_MAX = 2 * CURRENT_MS;
+/** A dying host may first hang, or return for a moment. The mirror has then aged during an earlier wait. */
+const AGED_MS_MAX = TAKEOVER_AGE_MS_MAX + WAIT_MS.patient;
 /** How long a winner waits for the votes on tied volumes. A move that it has asked for is written long before. */
 const HAND_BACK_MS = 5_000;
 /** A disk that is full for a moment causes no failover. */
@@ -39,7 +39,7 @@ export function holderWish(turn: MirrorTurn): Roles | null {
   state.waits = claim === 'barred' ? undefined : waits;
   if (roles.primary.peer !== world.self) {
     const next = claim !== 'barred' && (isLost || isUnable) ? swapped(roles, 'failover') : null;
-    return next && roles.waitMs !== undefined ? { ...next, isEarly: !isLost && !isWriterHung(turn) } : next;
+    return next && { ...next, isEarly: !isLost && !isWriterHung(turn) };
   }
   const isDue = claim === 'won' && (isLost || (isUnable && isLastRoundOver(turn)));
   if (every('take', RESEND_MS, isDue && world.hasFenced())) effects.push({ tag: 'take' });
@@ -77,21 +77,20 @@ function waitForWriter(turn: MirrorTurn): MirrorState['waits'] {
   const [ageMs, pledgedMs] = [world.heldAgeMs(), world.pledgedMs(roles)];
   if (awayMs === 0) state.lagMs = (ageMs ?? 0) - (isPledged(roles) ? (roles.waitMs ?? 0) - pledgedMs : 0);
   // That host has all writes, and can send them as soon as its agent is back.
-  if (roles.waitMs !== undefined && world.doesRouterAnswer()) return 'agent';
+  if (world.doesRouterAnswer()) return 'agent';
   const seenMs = span('writer lost', true, world.hasMajority());
   if (!world.hasMajority()) return undefined;
   const isFresh = ageMs !== null && ageMs <= TAKEOVER_AGE_MS_MAX && !world.isHeldDamaged();
   // After a power cut, or if the mirror is damaged, the writer gets time to boot.
   // Only the roles can then show that the mirror was current.
-  if (!isFresh && ((ageMs ?? 0) - awayMs > ageMsMax(roles) || !wasCurrent(turn))) return undefined;
+  if (!isFresh && ((ageMs ?? 0) - awayMs > AGED_MS_MAX || !wasCurrent(turn))) return undefined;
   // Tied volumes count separately. The first would hand back for good if the others were a few seconds late.
   const claimMs = world.claim() === 'begun' ? 0 : Math.max(silenceMs(turn), isFresh ? 0 : BOOT_MS);
   return Math.max(claimMs - seenMs, pledgedMs);
 }
 
-function silenceMs({ state, world }: MirrorTurn): number {
-  const { waitMs } = state.votes.roles;
-  if (waitMs === undefined) return world.verdictOf(world.place.peer) === 'restarting' ? RESTART_MS : CLAIM_MS;
+function silenceMs({ state }: MirrorTurn): number {
+  const { waitMs = WAIT_MS.patient } = state.votes.roles;
   return waitMs > WAIT_MS.fast || (state.lagMs ?? 0) > FAST_LAG_MS_MAX ? PATIENT_CLAIM_MS : CLAIM_MS;
 }
 
@@ -105,25 +104,18 @@ function isWriterUnable(turn: MirrorTurn): boolean {
   if (world.isWriterBehind()) return world.heldAgeMs() !== Infinity;
   if (trouble === 'full' && !world.hasRoom()) return false;
   const ageMs = world.heldAgeMs() ?? Infinity;
-  if (roles.waitMs !== undefined && roles.primary.peer === world.self) return ageMs < Infinity;
+  if (roles.primary.peer === world.self) return ageMs < Infinity;
   // A hung disk sends no last round. Its host asks for no lease, and gets as long to recover as a silent one.
-  return ageMs <= ageMsMax(roles) && (trouble !== 'hung' || world.pledgedMs(roles) === 0);
-}
-
-/** A dying host may first hang, or return for a moment. The mirror has then aged during an earlier wait. */
-function ageMsMax({ waitMs }: Roles): number {
-  return TAKEOVER_AGE_MS_MAX + (waitMs === undefined ? 0 : WAIT_MS.patient);
+  return ageMs <= AGED_MS_MAX && (trouble !== 'hung' || world.pledgedMs(roles) === 0);
 }
 
 function isWriterHung({ world }: MirrorTurn): boolean {
   return world.troubleOf(world.place.peer) === 'hung';
 }
 
-/** An older writer confirms no position, and would not have recorded a lapse. A winner has passed this test. */
+/** A winner has passed this test. */
 function wasCurrent({ state, world }: MirrorTurn): boolean {
-  const { primary, waitMs } = state.votes.roles;
-  const records = waitMs !== undefined || confirmedOf(state) > 0;
-  return primary.peer === world.self || (records && !hasLapsed(world.published));
+  return state.votes.roles.primary.peer === world.self || !hasLapsed(world.published);
 }
 
 /** The new roles stop the writer's dynos. A round that begins after that leaves nothing behind. */
@@ -131,12 +123,8 @@ function isLastRoundOver(turn: MirrorTurn): boolean {
   const { state, world, span } = turn;
   if (world.isWriterBehind() || isWriterHung(turn)) return true;
   const { waitMs } = state.votes.roles;
-  const stoppedMs = span(
-    'writer stopped',
-    waitMs === undefined ? world.hasWriterStopped() : world.hasFenced(),
-  );
+  const stoppedMs = span('writer stopped', world.hasFenced());
   if ((world.heldAgeMs() ?? Infinity) < stoppedMs) return true;
-  const isBrief =
-    waitMs === undefined || (waitMs === WAIT_MS.fast && world.troubleOf(world.place.peer) === 'failing');
+  const isBrief = waitMs === WAIT_MS.fast && world.troubleOf(world.place.peer) === 'failing';
   return span('last round', !world.isWriterSending()) >= (isBrief ? LAST_ROUND_MS : WAIT_MS.patient);
 }

@@ -41,15 +41,18 @@ export function writerWish(turn: MirrorTurn): Roles | null {
   if (witness === roles.witness) return null;
   // The pledges of one witness would not bind the next.
   if (witness === null || roles.isInSync) return outOfSync(roles);
-  const { waitMs: _, ...rest } = inSync(roles, witness);
-  const waitMs = world.wantedWaitMs();
-  return waitMs === undefined ? rest : { ...rest, waitMs };
+  return { ...inSync(roles, witness), waitMs: world.wantedWaitMs() };
 }
 
-/** A holder that has claimed the volume pledges no more, so a writer that is back needs new roles. */
+/**
+ * A holder that has claimed the volume pledges no more, so a writer that is back needs new roles. So does one
+ * whose roles have no wait.
+ */
 function mustLeaveSync({ state, world }: MirrorTurn): boolean {
   const { roles } = state.votes;
-  if (!roles.isInSync || isHung(world)) return false;
+  if (!roles.isInSync) return false;
+  if (!isPledged(roles)) return true;
+  if (isHung(world)) return false;
   return state.contested === roles || votersOf(roles).some(world.isLeaving);
 }
 
@@ -108,7 +111,7 @@ function isFit({ state, world, span }: MirrorTurn, follower: Seat): boolean {
   if (state.votes.roles.isInSync) {
     const isOutdated = hasLapsed(world.published) || world.wish.hasLeaseGap === true;
     if (isOutdated && !isNewer(state.votes.roles, world.published)) return false;
-    if (isHung(world) && isPledged(state.votes.roles)) return true;
+    if (isHung(world)) return true;
     if (state.votes.roles.waitMs !== world.wantedWaitMs()) return false;
     // A mirror that was made anew may count from a lower position. New roles forget the old one.
     if ((world.fedPosition(follower.copy) ?? Infinity) < confirmedOf(state)) return false;

@@ -18,11 +18,11 @@ export type MirrorWorld = VoterWorld &
     readonly isStopping: boolean;
     /** Whether the settings allow a failover to this peer. */
     readonly mayFailOverTo: (peer: PeerId) => boolean;
-    /** The wait for the next sync. Undefined while the cluster has an older agent. */
-    readonly wantedWaitMs: () => number | undefined;
+    /** The wait for the next sync. */
+    readonly wantedWaitMs: () => number;
     /** How much longer this voter may accept no takeover of the tied volumes. For the writer, 0 means that nothing can write. */
     readonly pledgedMs: (roles: Roles) => number;
-    /** Whether this holder has fenced all tied volumes whose roles have a wait. */
+    /** Whether this holder has fenced all tied volumes. */
     readonly hasFenced: () => boolean;
     /** Whether the router of the writer answered at the last try. Ask only while its agent is silent. */
     readonly doesRouterAnswer: () => boolean;
@@ -42,7 +42,6 @@ export type MirrorWorld = VoterWorld &
     readonly isWriterBehind: () => boolean;
     /** This holder knows of damage in one of its mirrors of the tied volumes. */
     readonly isHeldDamaged: () => boolean;
-    readonly hasWriterStopped: () => boolean;
     /** Why a live peer's disk takes no writes. */
     readonly troubleOf: (peer: PeerId) => string | undefined;
     /** Whether this peer's disk is far from full. */
