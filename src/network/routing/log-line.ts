@@ -27,7 +27,19 @@ export type RequestRecord = {
   readonly tlsVersion: string | null;
 };
 
+/** What a line says about a request. A newer router may have logged a code that this agent does not know. */
+export type LoggedRequest = Required<Omit<RequestRecord, 'code' | 'cause' | 'protocol' | 'tlsVersion'>> & {
+  readonly code: string | null;
+  /** A routing rule has answered, and no dyno. */
+  readonly isByRule: boolean;
+};
+
 const PATH_CHARS_MAX = 4096;
+/** A visitor cannot put a quote into a quoted field, nor a space into another. */
+const LINE =
+  /^at=\w+(?: code=(H\d+)(?: cause="[^"]*")? desc="[^"]*")? method=(\S+) path="([^"]*)" host=(\S*) request_id=(\S*) fwd="([^"]*)" dyno=(\S*) connect=(\d*)(?:ms)? service=(\d*)(?:ms)? status=(\d+) bytes=(\d*)(?: (?:protocol|tls|tls_version|sock)=\S+)*( uploading=true)?(?: queued=(\d+)ms)?( rule=")?/;
+/** Every deploy cuts the streams, so only a response that breaks off sooner is the dyno's fault. */
+const CUT_STREAM_MS_MIN = 1_900;
 
 /** The message of a `heroku[router]` line. */
 export function routerLogLine(record: RequestRecord): string {
@@ -47,6 +59,51 @@ export function routerLogLine(record: RequestRecord): string {
     ` connect=${inMs(record.connectMs)} service=${inMs(record.serviceMs)} status=${record.status}` +
     ` bytes=${record.bytes ?? ''} protocol=${record.protocol}${tls}${sock}${uploading}${queued}`
   );
+}
+
+/** Reads a line of `routerLogLine`. Null for any other text. */
+export function parseRouterLogLine(line: string): LoggedRequest | null {
+  const found = LINE.exec(line);
+  if (found === null) return null;
+  const [
+    ,
+    code = null,
+    method = '',
+    path = '',
+    host = '',
+    requestId = '',
+    fwd = '',
+    dyno,
+    connect,
+    service,
+    status,
+    bytes,
+    uploading,
+    queued = 0,
+    rule,
+  ] = found;
+  return {
+    code,
+    method,
+    path,
+    host,
+    requestId,
+    fwd,
+    dyno: dyno || null,
+    connectMs: connect ? Number(connect) : null,
+    serviceMs: service ? Number(service) : null,
+    status: Number(status),
+    bytes: bytes ? Number(bytes) : null,
+    wasUploading: uploading !== undefined,
+    queuedMs: Number(queued),
+    isByRule: rule !== undefined,
+  };
+}
+
+/** Whether the dyno gave no response, or one that was malformed or incomplete. */
+export function isBrokenResponse({ code, serviceMs, queuedMs }: LoggedRequest): boolean {
+  if (code === 'H18') return (serviceMs ?? 0) + queuedMs < CUT_STREAM_MS_MIN;
+  return code === 'H13' || code === 'H17' || code === 'H25';
 }
 
 /** Escapes quotes in client-controlled text so that it cannot inject log fields. */

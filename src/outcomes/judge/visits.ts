@@ -1,6 +1,7 @@
 /* Compares what visitors get from a release with what the same pages gave before it. */
 import type { PeerId } from '../../ids.ts';
 import type { LogLine } from '../../monitoring/logs/line.ts';
+import { isBrokenResponse, parseRouterLogLine } from '../../network/routing/log-line.ts';
 
 /** How many of the router's newest lines each reading takes. */
 export const VISITS_PER_READ = 200;
@@ -15,9 +16,6 @@ const RATE = { visits: 50, begins: 10, ends: 2 } as const;
 const USUAL_VISITS_MIN = 10;
 /** Some servers answer a scanner's odd methods with this. */
 const NOT_IMPLEMENTED = 501;
-/** A dyno has answered, hung (H12) or closed the connection (H13). A visitor cannot put a quote into a field. */
-const ANSWERED =
-  /^at=(?:info|error code=H1[23](?: \w+="[^"]*")+) method=(\S+) path="([^"]*)" host=(\S*) .*" dyno=web\.\S+ \S+ \S+ status=(\d+)/;
 
 export type RouterLine = Pick<LogLine, 'peer' | 'timeUs' | 'text'>;
 type Visit = { readonly page: string; readonly path: string; readonly status: number };
@@ -156,9 +154,14 @@ export function canBreak(
   return isEarly ? rate === 'good' || owed.size > 0 : owed.size > 0 && successes < PROOF;
 }
 
+/**
+ * The requests that a web dyno has answered, left hanging (H12) or broken off. Unlike in the metrics, a page keeps its
+ * ids and its query: that /orders/7 worked does not promise that /orders/8 exists.
+ */
 function parseVisit({ text }: RouterLine): Visit | [] {
-  const [, method, path = '', host, status] = ANSWERED.exec(text) ?? [];
-  return status === undefined
-    ? []
-    : { page: `${method} ${host} ${path}`, path: path.replace(/\?.*/, ''), status: Number(status) };
+  const request = parseRouterLogLine(text);
+  if (request?.dyno?.startsWith('web.') !== true) return [];
+  const { code, method, host, path, status } = request;
+  if (code !== null && code !== 'H12' && !isBrokenResponse(request)) return [];
+  return { page: `${method} ${host} ${path}`, path: path.replace(/\?.*/, ''), status };
 }

@@ -1,5 +1,10 @@
 import { pageOf } from './page-of.ts';
 import { PROXY_MARK, type Outcome } from './tally.ts';
+import {
+  isBrokenResponse,
+  parseRouterLogLine,
+  type LoggedRequest,
+} from '../../../network/routing/log-line.ts';
 
 export type Visit = {
   readonly page: string;
@@ -20,33 +25,30 @@ const STREAM_MS = 30_000;
 /** Socket buffers take a smaller response at once, however slow the client is. */
 const DOWNLOAD_BYTES = 128 * 1024;
 
-const LINE =
-  /^at=\w+(?: code=(H\d+)(?: cause="[^"]*")? desc="[^"]*")? method=(\S+) path="([^"]*)" host=\S* request_id=\S* fwd="([^"]*)" dyno=(\S*) connect=\S* service=(\d*)(?:ms)? status=(\d+) bytes=(\d*)/;
-const QUEUED = / queued=(\d+)ms$/;
-const UPLOADING = / uploading=true(?: queued=\d+ms)?$/;
 /** Other addresses that wait on purpose are known by their usual times. */
 const WAITS =
   /(?:[/_.-]|long)(?:poll(?:ing)?|socket\.io|sockjs|signalr|sse|stream|subscribe|watch)(?:[/?]|$)|[&?](?:timeout=|wait=|watch=|transport=|feed=)/i;
 /** The owner has turned the app off, or the request was malformed. */
 const INTENDED: ReadonlySet<string> = new Set(['H14', 'H26', 'H80', 'H81']);
 
-/** Reads a line of `routerLogLine`. Null if the request was not for the app to answer. */
+/** Null if the request was not for the app to answer. */
 export function parseVisit(line: string, senderOf: (fwd: string) => Sender): Visit | null {
-  const [, code, method = '', target = '', fwd = '', dyno, service, status, bytes] = LINE.exec(line) ?? [];
-  if (status === undefined || INTENDED.has(code ?? '')) return null;
+  const request = parseRouterLogLine(line);
+  if (request === null || INTENDED.has(request.code ?? '')) return null;
+  const { code, method, path: target, fwd, status } = request;
   // The router has answered by itself. Only a login service that fails is trouble.
-  const isOwn = code === undefined && dyno === '';
-  if (isOwn && (Number(status) < 500 || !line.includes(' rule="'))) return null;
-  const ms = Number(service) + Number(QUEUED.exec(line.slice(-30))?.[1] ?? 0);
+  const isOwn = code === null && request.dyno === null;
+  if (isOwn && (status < 500 || !request.isByRule)) return null;
+  const [ms, bytes] = [(request.serviceMs ?? 0) + request.queuedMs, request.bytes ?? 0];
   const waits = ms >= 500 && WAITS.test(target);
   // An app's `timeout` may be shorter than anyone's patience.
-  const isLate = code === 'H12' || (code === 'H27' && ms >= PATIENCE_MS && !UPLOADING.test(line.slice(-50)));
-  const hasWaited = isLate && !waits && Number(bytes) === 0;
+  const isLate = code === 'H12' || (code === 'H27' && ms >= PATIENCE_MS && !request.wasUploading);
+  const hasWaited = isLate && !waits && bytes === 0;
   // Some servers answer a scanner's odd methods with "Not Implemented".
-  const isOdd = status === '501' && method !== 'GET' && method !== 'POST';
-  const outcome = isOwn ? 'refused' : isOdd ? 'other' : outcomeOf(code, Number(status), ms, hasWaited);
+  const isOdd = status === 501 && method !== 'GET' && method !== 'POST';
+  const outcome = isOwn ? 'refused' : isOdd ? 'other' : outcomeOf(request, hasWaited);
   const isTimed =
-    outcome === 'worked' && status !== '101' && !waits && ms <= STREAM_MS && Number(bytes) <= DOWNLOAD_BYTES;
+    outcome === 'worked' && status !== 101 && !waits && ms <= STREAM_MS && bytes <= DOWNLOAD_BYTES;
   return {
     page: pageOf(method, target),
     client: clientIn(fwd, senderOf(fwd)),
@@ -55,13 +57,12 @@ export function parseVisit(line: string, senderOf: (fwd: string) => Sender): Vis
   };
 }
 
-function outcomeOf(code: string | undefined, status: number, ms: number, hasWaited: boolean): Outcome {
-  if (code === undefined) return status >= 500 ? 'failed' : status < 400 ? 'worked' : 'other';
+function outcomeOf(request: LoggedRequest, hasWaited: boolean): Outcome {
+  const { code, status } = request;
+  if (code === null) return status >= 500 ? 'failed' : status < 400 ? 'worked' : 'other';
   if (code === 'H12' || code === 'H27') return hasWaited ? 'hung' : 'other';
-  // Every deploy cuts the streams.
-  if (code === 'H18') return ms < PATIENCE_MS ? 'failed' : 'other';
-  if (code === 'H13' || code === 'H17' || code === 'H25') return 'failed';
-  return code === 'H15' || code === 'H24' || status < 500 ? 'other' : 'refused';
+  if (isBrokenResponse(request)) return 'failed';
+  return code === 'H15' || code === 'H18' || code === 'H24' || status < 500 ? 'other' : 'refused';
 }
 
 function clientIn(fwd: string, { key, isTrusted }: Sender): string | null {
