@@ -1,3 +1,5 @@
+import { ipBytes } from '../../lib/outside/ip-address.ts';
+
 /** An IPv4 route of the host, from any table. `range` is a CIDR, and `via` is its gateway. */
 export type HostRoute = {
   readonly range: string;
@@ -97,10 +99,11 @@ function overlaps(a: Span, b: Span): boolean {
 }
 
 function spanOf(range: string): Span {
-  const [, address, bits = '32'] = /^(\d+\.\d+\.\d+\.\d+)(?:\/(\d+))?$/.exec(range) ?? [];
-  if (address === undefined) return { first: 0, end: 0 };
+  const [address = '', bits = '32'] = range.split('/');
+  const bytes = ipBytes(address);
+  if (bytes?.length !== 4 || !/^\d+$/.test(bits)) return { first: 0, end: 0 };
   const size = 2 ** (32 - Number(bits));
-  const value = address.split('.').reduce((sum, octet) => sum * 256 + Number(octet), 0);
+  const value = bytes.reduce((sum, byte) => sum * 256 + byte, 0);
   const first = value - (value % size);
   return { first, end: first + size };
 }

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
-import { BlockList, isIPv6 } from 'node:net';
 import { networkInterfaces, type NetworkInterfaceInfo } from 'node:os';
 import { isInside } from '../../../lib/inside-networks.ts';
+import { isInNetwork } from '../../../../src/lib/outside/ip-address.ts';
 
 export type Interfaces = ReturnType<typeof networkInterfaces>;
 export type FoundLink =
@@ -28,7 +28,7 @@ export function linksOn(
 ): readonly { readonly link: string; readonly own: NetworkInterfaceInfo }[] {
   return Object.entries(interfaces).flatMap(([label, list = []]) =>
     list
-      .filter((own) => isNetwork(own) && !isInside(label) && contains(own.cidr ?? '', address))
+      .filter((own) => isNetwork(own) && !isInside(label) && isInNetwork(address, own.cidr ?? ''))
       .map((own) => ({ link: label.replace(/:.*/, ''), own })),
   );
 }
@@ -42,15 +42,6 @@ export function hasLoneAddress(): boolean {
 
 export function isWireless(link: string): boolean {
   return ['wireless', 'phy80211'].some((name) => existsSync(`/sys/class/net/${link}/${name}`));
-}
-
-export function contains(cidr: string, address: string): boolean {
-  const [base = '', bits = ''] = cidr.split('/');
-  if (isIPv6(base) !== isIPv6(address)) return false;
-  const family = isIPv6(base) ? 'ipv6' : 'ipv4';
-  const network = new BlockList();
-  network.addSubnet(base, Number(bits), family);
-  return network.check(address, family);
 }
 
 /** A floating address has a full-length prefix, so it never counts as a network. */

@@ -2,7 +2,7 @@ import { isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../../src/errors.ts';
-import { contains, findLink, isWireless } from '../../lib/network-helper/find-link.ts';
+import { findLink, isWireless } from '../../lib/network-helper/find-link.ts';
 import type { RequestBody } from '../../lib/network-helper/requests.ts';
 import { oneAtATime } from '../../../lib/waiting/one-at-a-time.ts';
 import { ip, ipList, tryIp } from '../run.ts';
@@ -15,6 +15,7 @@ import { gatewaysOf, mustFindLink } from './neighbours.ts';
 import { startPassingBack, stopPassingBack } from './pass-back.ts';
 import { Renewer } from './renewer.ts';
 import { RouterWatch } from './router-watch.ts';
+import { isInNetwork } from '../../../../src/lib/outside/ip-address.ts';
 
 const TICK_MS = 1_000;
 /** Every second tick, or every tick while the router's answers are slow. Otherwise the address would expire. */
@@ -124,10 +125,10 @@ export class Addresses {
       gatewaysOf(network),
     ]);
     if (!isServed) throw new Error('The router does not answer');
-    if (gateways.some((gateway) => contains(`${gateway}/${isIPv6(gateway) ? 128 : 32}`, address)))
+    if (gateways.some((gateway) => isInNetwork(address, gateway)))
       throw new Error("It is the network's gateway");
     const mode = isWireless(link) || !isPrivate(address) ? 'plain' : 'macvlan';
-    const former = formerHolder.find((host) => host !== address && contains(network.cidr, host));
+    const former = formerHolder.find((host) => host !== address && isInNetwork(host, network.cidr));
     if (former !== undefined) {
       await this.#part({ address, link, mode: 'parting' }, LAST_REQUESTS_S);
       await sleep(BIND_MS);
@@ -267,6 +268,6 @@ export class Addresses {
 /** Hosting providers treat an unknown MAC address as abuse, so public addresses never get one. */
 function isPrivate(address: string): boolean {
   return ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', 'fc00::/7'].some((cidr) =>
-    contains(cidr, address),
+    isInNetwork(address, cidr),
   );
 }

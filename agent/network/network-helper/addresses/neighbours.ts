@@ -1,9 +1,10 @@
 /* Asks who is on the network, and reads the answers from the kernel's neighbour table. */
 import { isIPv6 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { contains, findLink, type FoundLink } from '../../lib/network-helper/find-link.ts';
+import { findLink, type FoundLink } from '../../lib/network-helper/find-link.ts';
 import { ipList, tryIp } from '../run.ts';
 import { solicit } from './solicit.ts';
+import { isInNetwork } from '../../../../src/lib/outside/ip-address.ts';
 
 export type Network = Extract<FoundLink, { tag: 'found' }>;
 type Neighbour = { readonly dst: string; readonly lladdr?: string; readonly state?: readonly string[] };
@@ -52,7 +53,7 @@ export async function witnessesOf(network: Network, except: string): Promise<rea
   const [gateways, table] = await Promise.all([gatewaysOf(network), neighboursOn(network.link)]);
   // IPv6 routers and many devices are known only by their link-local address.
   const isNear = (dst: string): boolean =>
-    contains(network.cidr, dst) || (isIPv6(except) && dst.startsWith('fe80:'));
+    isInNetwork(dst, network.cidr) || (isIPv6(except) && dst.startsWith('fe80:'));
   const known = table
     .filter(({ dst, lladdr }) => lladdr !== undefined && dst !== except && isNear(dst))
     .toSorted((a, b) => Number(isFresh(b)) - Number(isFresh(a)));

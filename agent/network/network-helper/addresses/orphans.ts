@@ -5,7 +5,8 @@
 import type { Place } from '../../../../src/place.ts';
 import { accepts } from '../../../lib/processes/accepts.ts';
 import type { Addresses } from './addresses.ts';
-import { contains, findLink } from '../../lib/network-helper/find-link.ts';
+import { findLink } from '../../lib/network-helper/find-link.ts';
+import { isInNetwork } from '../../../../src/lib/outside/ip-address.ts';
 
 /** The agent names the standbys once a minute. This outlasts one missed turn, and an ordinary restart. */
 const AWAY_MS = 150_000;
@@ -39,7 +40,7 @@ export class Orphans {
   lookNow(heir: string): null {
     for (const address of this.#addresses.held) {
       const found = findLink(address);
-      if (found.tag === 'found' && contains(found.cidr, heir)) this.#addresses.abandon(address);
+      if (found.tag === 'found' && isInNetwork(heir, found.cidr)) this.#addresses.abandon(address);
     }
     for (const [address, { timer, standbys }] of this.#timers) {
       clearTimeout(timer);

@@ -1,4 +1,5 @@
 import type { Protocol } from '../../../ledger/published-ports/published-types.ts';
+import { ipBytes } from '../../../lib/outside/ip-address.ts';
 
 export type Endpoint = { readonly address: string; readonly port: number };
 
@@ -19,20 +20,9 @@ export function proxyHeader(protocol: Protocol, client: Endpoint, asked: Endpoin
   return Buffer.concat([SIGNATURE, Buffer.of(VERSION_2_PROXY, family), wordBytes([body.length]), body]);
 }
 
-/** The 4 or 16 bytes of a valid address without a zone. */
+/** The 4 or 16 bytes of a valid address. */
 export function addressBytes(address: string): Buffer {
-  if (!address.includes(':')) return Buffer.from(address.split('.').map(Number));
-  const [head = Buffer.of(), tail = Buffer.of()] = address.split('::').map(groupBytes);
-  return Buffer.concat([head, Buffer.alloc(16 - head.length - tail.length), tail]);
-}
-
-function groupBytes(text: string): Buffer {
-  const groups = text === '' ? [] : text.split(':');
-  return Buffer.concat(
-    groups.map((group) =>
-      group.includes('.') ? addressBytes(group) : wordBytes([Number.parseInt(group, 16)]),
-    ),
-  );
+  return Buffer.from(ipBytes(address) ?? []);
 }
 
 function wordBytes(words: readonly number[]): Buffer {

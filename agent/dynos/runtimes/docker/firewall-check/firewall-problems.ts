@@ -4,11 +4,11 @@
  * bridge there: Kith's own rules still drop the rest.
  * https://docs.docker.com/engine/network/firewall-nftables/
  */
-import { BlockList, isIPv4 } from 'node:net';
 import { nftChains, rulesIn, type NftChain, type Ruleset } from './ruleset.ts';
 import type { Problem } from '../../../../../src/monitoring/problems/problem-types.ts';
 import { problem } from '../../../../../src/monitoring/problems/problem.ts';
 import { listSome } from '../../../../../src/lib/text/list-some.ts';
+import { isInNetwork } from '../../../../../src/lib/outside/ip-address.ts';
 
 export type FirewallFindings = {
   readonly ruleset: Ruleset;
@@ -127,7 +127,7 @@ function dropsForwarded(saved: string, bridge: string, gateway: string): boolean
     rule.endsWith(' -j ACCEPT') &&
     (rule.includes(` -i ${bridge} `) ||
       rule === '-A FORWARD -j ACCEPT' ||
-      contains(/(?<!!) -s (\S+)/.exec(rule)?.[1] ?? '', gateway));
+      isInNetwork(gateway, /(?<!!) -s (\S+)/.exec(rule)?.[1] ?? ''));
   return saved.includes('\n:FORWARD DROP') && !saved.split('\n').some(accepts);
 }
 
@@ -137,16 +137,8 @@ function hasSourceNat(rules: string, gateway: string): boolean {
     if (!/-j (MASQUERADE|SNAT)\b|\s(masquerade|snat)\b/.test(rule)) return false;
     if (/\b(mark|addrtype|fib|ip6|ipv6)\b/.test(rule)) return false;
     const source = /(?:(?<!!) -s|ip saddr) (\d\S+)/.exec(rule)?.[1];
-    return source === undefined || contains(source, gateway);
+    return source === undefined || isInNetwork(gateway, source);
   });
-}
-
-function contains(network: string, address: string): boolean {
-  const [first = '', bits = '32'] = network.split('/');
-  if (!isIPv4(first) || !/^\d+$/.test(bits)) return false;
-  const list = new BlockList();
-  list.addSubnet(first, Number(bits));
-  return list.check(address);
 }
 
 /** The chains on a hook that see IPv4, except those of iptables, which `nft` lists too. */
