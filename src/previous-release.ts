@@ -46,6 +46,39 @@ export const IMAGE_MARKS = { followsDocker: true } as const;
 
 // Routers and alarms
 
+/**
+ * In a router's greetings to its agent, its primary, its predecessor and its successor. Without them, 0.24.0 shows
+ * guarded apps as in maintenance, hands over no published ports, and sends whole tables.
+ */
+export const ROUTER_CAPABILITIES = {
+  hasGate: true,
+  packsLogs: true,
+  takesDeltas: true,
+  takesPublished: true,
+} as const;
+
+/** In the op that creates an app. Without it, 0.24.0 does not compress the app's responses. */
+export const COMPRESSION_MARK = { compresses: true } as const;
+
+/** In a request to relay a notification. 0.24.0 lacks it. */
+export const READS_REFUSALS = { readsRefusals: true } as const;
+
+/** 0.24.0 would take a refusal by some recipients for a failure, and repeat the mail. */
+export function failureForSender<Failure>(
+  failure: Failure,
+  readsRefusals: boolean | undefined,
+): Failure | null {
+  return readsRefusals === true || typeof failure === 'string' ? failure : null;
+}
+
+/** 0.24.0 asks for a week of metrics as `24h` with `wantsWeek`. */
+export function askedRange<Range>(asked: {
+  readonly range: Range;
+  readonly wantsWeek?: boolean | undefined;
+}): Range | '7d' {
+  return asked.wantsWeek === true ? '7d' : asked.range;
+}
+
 // Fields of the API
 
 /** The command of 0.24.0 fails on a list of thefts without it. */

@@ -57,7 +57,6 @@ import { isCanaryIndex } from '../../src/ledger/traffic/canary-dynos.ts';
 import { hasSwitchAhead } from '../../src/peer/roles-world.ts';
 import { isFollowerIndex } from '../../src/ledger/volumes/roles.ts';
 import { hasMoveAhead } from '../../src/peer/mirror-moves.ts';
-import { answersRoutinely } from '../../src/monitoring/notifications/senders.ts';
 import type { Examination, Focus } from '../../src/monitoring/problems/problem-types.ts';
 import { variantsOf } from '../../src/ledger/releases/variants.ts';
 import { nearApp } from '../../src/hosts/nearness/near-app.ts';
@@ -325,10 +324,7 @@ export class AgentPeer implements LocalPeer {
 
   examine(focus: Focus = {}): Promise<readonly Examination[]> {
     const { mesh, loop, examine } = this.#parts;
-    const others = livePeersIn(loop.state).filter(
-      (peer) => focus.isRoutine !== true || answersRoutinely(loop.state.facts.get(peer)),
-    );
-    return examineAll(mesh, others, examine, focus);
+    return examineAll(mesh, livePeersIn(loop.state), examine, focus);
   }
 
   collect(peer: PeerId): Promise<Collected> {

@@ -37,7 +37,7 @@ const replyShape = z.object({
         involves: z.object({ hosts: z.array(text), app: text.optional() }).exactOptional(),
         hurts_visitors: z.literal(true).exactOptional(),
         clue: clueShape.optional().catch(undefined),
-        what: text.exactOptional(),
+        what: text,
         why: text.nullable().exactOptional(),
         detail: text.nullable().exactOptional(),
         record: z

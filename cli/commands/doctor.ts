@@ -86,11 +86,11 @@ export default defineCommand({
       screen,
       found.runtimes?.filter(({ state }) => state === 'settled'),
     );
-    printLosses(screen, found.losses ?? []);
+    printLosses(screen, found.losses);
     printUplinks(screen, found.uplinks ?? []);
     printData(screen, distinctData(found.data ?? []));
     printSpread(screen, found.spread ?? []);
-    printMissing(screen, found.missing ?? []);
+    printMissing(screen, found.missing);
     printStepsInShort(context, found.upgrade_steps);
     return hasErrors ? 1 : 0;
   },

@@ -6,7 +6,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
 import { formatDate } from '../lib/print/time.ts';
 import { tellingLines } from '../../src/api/events/telling-lines.ts';
-import { isWithin, spanText } from '../../src/api/events/event-span.ts';
+import { spanText } from '../../src/api/events/event-span.ts';
 import { parseTimeRange } from '../../src/lib/text/time-range.ts';
 import { localZone } from '../../src/dynos/schedule/local-zone.ts';
 import { isoTime } from '../../src/api/time.ts';
@@ -39,9 +39,7 @@ export default defineCommand({
       ...(flags.type !== undefined && { type: flags.type }),
       ...(isFolded && { fold: 'true' }),
     });
-    const { events: listed, has_more } = await api.get(`/kith/events?${query.toString()}`);
-    // An older agent ignores the range.
-    const events = listed.filter((row) => isWithin(row, range));
+    const { events, has_more } = await api.get(`/kith/events?${query.toString()}`);
     if (screen.isJson) return screen.json(events);
     if (events.length === 0) screen.note('No events found');
     const { green, yellow, red } = screen.paint;

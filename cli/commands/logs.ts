@@ -81,7 +81,7 @@ export default defineCommand({
         .print(query.lines)
         .catch((error: unknown) => {
           if (!(error instanceof CliError)) throw error;
-          // The session has answered, so the command succeeds. An older agent cannot search at all.
+          // The session has answered, so the command succeeds.
           screen.warn(`Earlier lines were not searched. ${error.message}`);
         });
       return;

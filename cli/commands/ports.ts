@@ -1,4 +1,3 @@
-import { ApiError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import {
@@ -24,11 +23,7 @@ export default defineCommand({
     const base = flags.all ? '/kith' : (`/kith${await context.appPath()}` as const);
     const internal = flags.published ? [] : await api.get(`${base}/ports`);
     if (screen.isJson && !flags.published) return screen.json(internal);
-    const published = await api.get(`${base}/published-ports`).catch((error: unknown) => {
-      // An older agent lacks the endpoint.
-      if (!flags.published && error instanceof ApiError && error.status === 404) return [];
-      throw error;
-    });
+    const published = await api.get(`${base}/published-ports`);
     if (screen.isJson) return screen.json(published);
     if (internal.length + published.length === 0) {
       const none = `No ${flags.published ? 'published' : 'internal'} ports`;

@@ -29,7 +29,7 @@ export function Traffic({ apps }: Props): VNode {
     (error === null ? data : null)?.map((metrics) => (
       <p key={metrics.app.id}>
         {apps.length > 1 && `${metrics.app.name}: `}
-        {metrics.totals === undefined ? UNKNOWN : show(metrics.totals, metrics)}
+        {show(metrics.totals, metrics)}
       </p>
     )) ?? UNKNOWN;
   const missing = data?.[0]?.missing ?? [];
@@ -53,7 +53,7 @@ export function Traffic({ apps }: Props): VNode {
 function errorsText({ errors, requests }: Totals, metrics: AppMetricsResource): ComponentChildren {
   if (errors === 0) return 'None';
   const text = `${errors.toLocaleString('en')} with status 5xx (${formatNumber((100 * errors) / requests)}%)`;
-  const latest = timesOf(metrics).findLast((_, at) => (metrics.peaks?.errors_per_second[at] ?? 0) > 0);
+  const latest = timesOf(metrics).findLast((_, at) => (metrics.peaks.errors_per_second[at] ?? 0) > 0);
   if (latest === undefined) return text;
   const { from, to } = spanAround(latest, metrics);
   const [since, until] = [from, to].map((time) => new Date(time).toJSON());

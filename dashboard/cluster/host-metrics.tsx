@@ -25,7 +25,7 @@ export function HostMetrics({ peer, apps }: Props): VNode {
 function hostPlots(frame: MetricsResource, { id, name }: PeerResource, timeline: Timeline): VNode {
   const host = frame.hosts.find(({ peer }) => peer.id === id);
   if (host === undefined) return <Empty text={`Only ${name} has these plots, and it did not answer.`} />;
-  const peaks = host.peaks ?? host;
+  const peaks = host.peaks;
   const memory = { 'most used': peaks.memory_used_mib, total: host.memory_total_mib };
   const disk = { 'most used': peaks.disk_used_mib, total: host.disk_total_mib };
   const sensor = peaks.temperature_celsius;

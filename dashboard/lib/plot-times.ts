@@ -21,7 +21,7 @@ export function rangeFor(ageMs: number): MetricsRange {
 
 /** The end of each point's step, in wall ms. */
 export function timesOf({ points, step_seconds, ends_at }: MetricsFrame): number[] {
-  const end = ends_at === undefined ? Date.now() : Date.parse(ends_at);
+  const end = Date.parse(ends_at);
   return Array.from({ length: points }, (_, index) => end - (points - 1 - index) * step_seconds * 1_000);
 }
 

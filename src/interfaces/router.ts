@@ -52,8 +52,6 @@ export interface RouterHandle extends AsyncDisposable {
   onPublished(handler: () => void): void;
   /** The router of another version is still serving, because this version's router did not start. */
   readonly hasFailedReplacement: boolean;
-  /** The router's replacement failed, or it is too old to be replaced. */
-  readonly isOtherVersion: boolean;
   readonly stopOrders: StopOrders;
   /** Resolves once the router is using the table. */
   setTable(table: RouteTable): Promise<void>;

@@ -6,7 +6,6 @@ import {
   afterRecords,
   draftsOf,
   dueIncidents,
-  incidentRecorder,
   NO_INCIDENTS,
   stepIncidents,
   type IncidentsState,
@@ -18,6 +17,7 @@ import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { sightOf } from '../monitoring/problems/sights.ts';
 import type { SimPeer } from './sim-peer.ts';
 import type { Stage } from './stage.ts';
+import { alarmSender } from '../../src/monitoring/notifications/senders.ts';
 
 /** Records incidents on every simulated peer, in a cluster without channels. */
 export class SimIncidents {
@@ -76,5 +76,5 @@ export class SimIncidents {
 }
 
 function isRecorder(peer: SimPeer): boolean {
-  return incidentRecorder(peerStatusesIn(peer.state)) === peer.peer;
+  return alarmSender(peerStatusesIn(peer.state)) === peer.peer;
 }

@@ -29,7 +29,6 @@ export class SimNotifications {
   readonly received: (Message & { readonly subjects: readonly string[]; readonly run: string })[] = [];
   /** Hosts that cannot reach the receiver. */
   readonly offline = new Set<SimPeer>();
-  readonly separate = new Set<string>();
   attempts = 0;
   errorRatesAt = (_peer: SimPeer): OwnSight['errorRates'] => new Map();
   readonly #stage: Stage;
@@ -72,7 +71,7 @@ export class SimNotifications {
       sightOf(view, statuses, { self: peer.peer, now: peer.now().wall, errorRates: this.errorRatesAt(peer) }),
       null,
     );
-    const sight = { self: peer.peer, statuses, channels: view.channels, alarms, separate: this.separate };
+    const sight = { self: peer.peer, statuses, channels: view.channels, alarms };
     this.#step(peer, (state) => stepNotifier(state, sight, peer.now().mono));
   }
 

@@ -12,8 +12,6 @@ import { pastSubjects } from '../../../src/monitoring/problems/alarms.ts';
 import { mustLeadOutside } from '../must-lead-outside.ts';
 import { allChannels } from '../../../src/ledger/notifications/all-channels.ts';
 import type { Beat } from '../../../src/interfaces/notifications.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
-import { FORMAT_WITH_MONITORS } from '../../../src/ledger/format.ts';
 
 export const notificationRoutes = [
   route(notificationEndpoints.list, list),
@@ -33,7 +31,6 @@ async function create(
 ): Promise<Reply<ChannelResource>> {
   const target = parseChannelUrl(url);
   const isHeartbeat = target.kind === 'heartbeat';
-  if (isHeartbeat) mustHaveUpgraded(request.peers(), FORMAT_WITH_MONITORS, 'heartbeats');
   await (network == null ? mustLeadOutside(request, target) : mustDeliver(request, url, network));
   const channel =
     channelsOf(request).find((each) => urlOf(request, each) === url)?.id ?? request.freshId('channel');

@@ -53,7 +53,6 @@ async function publish(
   const result: PublishResult = {
     ...publishedPortResource(request.view(), mustFind(request, rangeKey(range)), localPeer.peers()),
     problems: [
-      // An older agent ignores the focus.
       ...examinations
         .flatMap(({ problems }) => problems)
         .filter(({ id }) => id.startsWith('published_port_')),

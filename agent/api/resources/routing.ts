@@ -13,22 +13,14 @@ import { routingResource } from '../../../src/api/routing/routing.ts';
 import type { RoutingResource } from '../../../src/api/routing/routing.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
-import {
-  FORMAT_WITH_BUFFERING,
-  FORMAT_WITH_DENY,
-  FORMAT_WITH_PRIVILEGES,
-  FORMAT_WITH_RESPONSE_RULES,
-  FORMAT_WITH_WAYS_IN,
-} from '../../../src/ledger/format.ts';
 import { clusterDomain } from '../../../src/ledger/https/cluster-domain.ts';
-import { isHeaderRule, withoutApps } from '../../../src/ledger/traffic/routing-rules.ts';
+import { withoutApps } from '../../../src/ledger/traffic/routing-rules.ts';
 import { portOf } from '../../../src/lib/outside/ip-address.ts';
 import { roleOf } from '../../../src/network/routing/http1/header-role.ts';
 import { hashPassword, isPasswordHash, matchesHash } from '../../lib/password-hash.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { isPortRule } from '../../../src/ledger/traffic/web-ports-of.ts';
 import { namesFor, wayNotes, wayResources } from '../../../src/api/ways/way-resources.ts';
 import { openings } from '../../../src/ledger/traffic/openings.ts';
 import { mustLeadOutside } from '../must-lead-outside.ts';
@@ -82,17 +74,6 @@ async function update(
       const key = parseRuleKey(given);
       return { key, value: value === null ? null : parseRuleValue(key, value, CHECKS) };
     });
-  // A new app compresses in any cluster, so turning that off must work in any cluster too.
-  if (parsed.some(({ key, value }) => value !== null && key !== 'compression'))
-    request.mustHaveUpgraded(FORMAT_WITH_WAYS_IN, 'routing rules');
-  if (parsed.some(({ key, value }) => value !== null && isPortRule(key)))
-    request.mustHaveUpgraded(FORMAT_WITH_PRIVILEGES, 'rules for web ports');
-  if (parsed.some(({ key, value }) => value !== null && key === 'buffering'))
-    request.mustHaveUpgraded(FORMAT_WITH_BUFFERING, 'the rule buffering');
-  if (parsed.some(({ key, value }) => value !== null && isHeaderRule(key)))
-    request.mustHaveUpgraded(FORMAT_WITH_RESPONSE_RULES, 'rules for response headers');
-  if (parsed.some(({ key, value }) => value !== null && key === 'deny'))
-    request.mustHaveUpgraded(FORMAT_WITH_DENY, 'the rule deny');
   const passwords = parsed.filter(
     ({ key, value }) => key.startsWith('basic-auth:') && value !== null && !isPasswordHash(value),
   );

@@ -2,7 +2,6 @@ import { trafficEndpoints } from '../../../src/api/endpoints/traffic.ts';
 import { mustFindRelease } from '../../../src/api/deploys/release.ts';
 import { trafficResource } from '../../../src/api/deploys/traffic.ts';
 import type { TrafficResource } from '../../../src/api/deploys/traffic.ts';
-import { FORMAT_WITH_UPKEEP } from '../../../src/ledger/format.ts';
 import type { TrafficCommand } from '../../../src/ledger/traffic/traffic-types.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -12,7 +11,6 @@ export const trafficRoutes = [
   route(trafficEndpoints.info, (request) => ok(trafficResource(request.app()))),
   route(trafficEndpoints.setCanary, (request, { release: name, percent }) => {
     const app = request.app();
-    request.mustHaveUpgraded(FORMAT_WITH_UPKEEP, 'canaries');
     const release = name === 'next' ? null : mustFindRelease(app, name).id;
     return change(request, { type: 'canary.set', app: app.id, release, percent });
   }),
@@ -22,21 +20,19 @@ export const trafficRoutes = [
   route(trafficEndpoints.abort, (request) =>
     change(request, { type: 'canary.abort', app: request.app().id }),
   ),
-  route(trafficEndpoints.setRedirect, (request, { port = null }) => {
-    request.mustHaveUpgraded(FORMAT_WITH_UPKEEP, 'HTTPS redirects');
-    return change(request, { type: 'redirect.set', app: request.app().id, redirect: { port } });
-  }),
+  route(trafficEndpoints.setRedirect, (request, { port = null }) =>
+    change(request, { type: 'redirect.set', app: request.app().id, redirect: { port } }),
+  ),
   route(trafficEndpoints.removeRedirect, (request) =>
     change(request, { type: 'redirect.set', app: request.app().id, redirect: null }),
   ),
-  route(trafficEndpoints.setHsts, (request, { seconds, subdomains = false, preload = false }) => {
-    request.mustHaveUpgraded(FORMAT_WITH_UPKEEP, 'HSTS');
-    return change(request, {
+  route(trafficEndpoints.setHsts, (request, { seconds, subdomains = false, preload = false }) =>
+    change(request, {
       type: 'hsts.set',
       app: request.app().id,
       hsts: { seconds, subdomains, preload },
-    });
-  }),
+    }),
+  ),
   route(trafficEndpoints.removeHsts, (request) =>
     change(request, { type: 'hsts.set', app: request.app().id, hsts: null }),
   ),

@@ -43,7 +43,7 @@ export async function webPortProblems(
     const code = failed.find((each) => each.port === port)?.code;
     if (code === 'EADDRINUSE') return { tag: 'taken', owner: await listenerOwner(port) };
     if (code !== undefined) return { tag: 'failed', code };
-    return router.isOtherVersion ? { tag: 'old-router' } : null;
+    return null;
   };
   const problems: Problem[] = [];
   for (const port of isOut(state) ? [] : listPorts(state.fold.view.webPorts)) {

@@ -16,7 +16,6 @@ import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
 import { bestFirst } from '../../../src/hosts/nearness/best-first.ts';
 import { isInTrash } from '../../../src/ledger/apps/trash/trashed-apps.ts';
-import { FORMAT_WITH_FALLBACKS } from '../../../src/ledger/format.ts';
 import { isLost } from '../../../src/lib/reports/reported-sleep.ts';
 import { plainLine, plainText } from '../../../src/lib/text/plain-text.ts';
 import {
@@ -216,13 +215,11 @@ export class EndingStore implements Endings {
     return fairShare(found, MESSAGE_BYTES);
   }
 
-  /** The live peers, without those that are known to be older. */
   #others(): readonly PeerId[] {
     const { localPeer } = this.#parts;
     return localPeer
       .peers()
       .filter(({ peer, verdict }) => peer !== localPeer.self && verdict === 'alive')
-      .filter(({ facts }) => facts === null || (facts.format ?? 1) >= FORMAT_WITH_FALLBACKS)
       .map(({ peer }) => peer);
   }
 

@@ -34,7 +34,7 @@ export type LogRequest = {
   readonly lines: number;
   readonly filter: LogFilter;
   readonly after: LogPosition | null;
-  /** With `after`: asks for pages, which reach further back. Agents before format 5 ignore this and send lines. */
+  /** With `after`: asks for pages, which reach further back. */
   readonly wantsPages?: boolean | undefined;
   /** See search/searcher.ts. */
   readonly search?: unknown;

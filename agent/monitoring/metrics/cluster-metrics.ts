@@ -9,11 +9,10 @@ import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
 import type { PeerService } from '../../lib/peer-service/service.ts';
 import type { Recorder } from './recorder.ts';
-import { METRICS_RANGES } from '../../../src/monitoring/metrics/series-types.ts';
-import { weekOfDay } from '../../../src/monitoring/metrics/older-history.ts';
 import { app } from '../../../src/ledger/body-fields.ts';
 import { trafficShape, type Traffic } from '../../../src/monitoring/metrics/visits/traffic.ts';
 import type { VisitRecorder } from './visit-recorder.ts';
+import { askedRange } from '../../../src/previous-release.ts';
 
 /** Well within the 10 s that Prometheus waits by default. */
 const ANSWER_MS = 3_000;
@@ -27,7 +26,6 @@ const readingService: PeerService<object, Reading> = {
 const historyRequest = z.object({
   range: metricsRange,
   apps: z.array(z.string()).max(1_000).readonly(),
-  /** Replaces `range`. An older agent would reject `7d`, but ignores this and sends its day. */
   wantsWeek: z.boolean().optional(),
   wantsPeaks: z.boolean().optional(),
 });
@@ -56,8 +54,8 @@ export function shareMetrics(
   visits: VisitRecorder,
 ): Omit<Metrics, 'errorRates' | 'knownErrorRates'> {
   const readings = share(parts, readingService, () => recorder.read());
-  const histories = share(parts, historyService, ({ range, apps, wantsWeek, wantsPeaks }) => {
-    const samples = samplesIn(recorder.history, wantsWeek === true ? '7d' : range, apps);
+  const histories = share(parts, historyService, ({ apps, wantsPeaks, ...asked }) => {
+    const samples = samplesIn(recorder.history, askedRange(asked), apps);
     return wantsPeaks === true
       ? samples
       : samples.map((each) => each && { seconds: each.seconds, host: each.host, apps: each.apps });
@@ -66,13 +64,7 @@ export function shareMetrics(
   return {
     readings: () => readings({}),
     traffic: (id) => traffic({ app: id }),
-    async history(range, apps, options) {
-      if (range !== '7d') return histories({ range, apps, ...options });
-      const answers = new Map(await histories({ range: '24h', wantsWeek: true, apps, ...options }));
-      for (const [peer, samples] of answers)
-        if (samples.length === METRICS_RANGES['24h'].points) answers.set(peer, weekOfDay(samples, apps));
-      return answers;
-    },
+    history: (range, apps, options) => histories({ range, apps, ...options }),
   };
 }
 

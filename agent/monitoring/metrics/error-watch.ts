@@ -58,8 +58,7 @@ export class ErrorWatch {
 
   /**
    * Only the sender of notifications looks for new errors. It fetches a whole hour only for suspect apps. Without a
-   * channel, it asks nothing until a peer has reported trouble. With one, it also asks for errors, which older agents then
-   * do not report.
+   * channel, it asks nothing until a peer has reported trouble. With one, it also asks for errors.
    */
   async look(now: number): Promise<void> {
     const view = this.#peer.view();

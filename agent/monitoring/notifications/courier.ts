@@ -17,14 +17,14 @@ import { plainLine } from '../../../src/lib/text/plain-text.ts';
 import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
 import type { PeerService } from '../../lib/peer-service/service.ts';
-import { deliver, isForPrograms, probe } from './deliver.ts';
+import { deliver, probe } from './deliver.ts';
 import type { Message } from '../../../src/monitoring/notifications/alarm.ts';
 import { TOLD_CHARS_MAX } from '../../../src/ledger/notifications/notify-bodies.ts';
 import { allChannels } from '../../../src/ledger/notifications/all-channels.ts';
+import { failureForSender, READS_REFUSALS } from '../../../src/previous-release.ts';
 
 const names = z.array(z.string()).exactOptional();
 
-/** A sender before format 24 lacks `readsRefusals`. It would take a refusal for a failure, and repeat the mail. */
 const notifyService: PeerService<
   {
     readonly channel: string;
@@ -73,7 +73,7 @@ export class Courier implements Notifications {
     this.#parts = parts;
     serve(parts.mesh, notifyService, async ({ channel, message, isProbe, readsRefusals }) => {
       const failure = await this.send(parts.localPeer.self, channel, message, isProbe);
-      return readsRefusals === true || typeof failure === 'string' ? failure : null;
+      return failureForSender(failure, readsRefusals);
     });
   }
 
@@ -92,7 +92,7 @@ export class Courier implements Notifications {
           mesh,
           via,
           notifyService,
-          { channel, message, isProbe, readsRefusals: true },
+          { channel, message, isProbe, ...READS_REFUSALS },
           { withinMs: RELAY_MS_MAX },
         );
       const view = localPeer.view();
@@ -107,22 +107,6 @@ export class Courier implements Notifications {
     } catch (error) {
       return describeFailure(error, signal);
     }
-  }
-
-  /** The channels that get each event separately. */
-  separateChannels(): ReadonlySet<string> {
-    const { localPeer } = this.#parts;
-    const { safeguards, channels } = localPeer.view();
-    if (safeguards.has('merge-events')) return new Set();
-    const separate = channels.values().filter(({ url }) => {
-      try {
-        return isForPrograms(parseChannelUrl(localPeer.open('cluster', CHANNEL_URL_KEY, url)));
-      } catch {
-        // Another peer may have the key, and deliver the message.
-        return true;
-      }
-    });
-    return new Set(separate.map(({ id }) => id));
   }
 
   async test(channel: string): Promise<string | null> {

@@ -88,10 +88,6 @@ export async function probe(target: Target, rules: UrlRules, signal: AbortSignal
   socket.destroy();
 }
 
-export function isForPrograms(target: Target): boolean {
-  return target.kind === 'webhook' && chatBody(target.url, '') === null;
-}
-
 export function bodyFor(
   target: HttpTarget,
   { id, event, isProblem, title, text, cluster, peer, apps, hosts, covers }: Letter,

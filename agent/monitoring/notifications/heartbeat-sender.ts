@@ -7,7 +7,6 @@ import type { Beat, Heartbeats } from '../../../src/interfaces/notifications.ts'
 import {
   HEARTBEAT_MS,
   heartbeatRoutes,
-  heartbeatSenders,
   sendsHeartbeats,
 } from '../../../src/monitoring/notifications/heartbeats.ts';
 import type { ChoreForEach } from '../../lib/chores/chore-types.ts';
@@ -15,6 +14,7 @@ import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
 import type { PeerService } from '../../lib/peer-service/service.ts';
 import type { Courier } from './courier.ts';
+import { sendersAmong } from '../../../src/monitoring/notifications/senders.ts';
 
 /** Short because a user is waiting. */
 const ANSWER_MS = 1_500;
@@ -43,7 +43,7 @@ export class HeartbeatSender implements Heartbeats {
 
   async latest(): Promise<Readonly<Record<string, Beat>>> {
     const { localPeer, mesh } = this.#parts;
-    const [sender = localPeer.self] = heartbeatSenders(localPeer.peers());
+    const [sender = localPeer.self] = sendersAmong(localPeer.peers());
     if (sender === localPeer.self) return Object.fromEntries(this.#beats);
     return await askPeer(mesh, sender, beatsService, {}, { withinMs: ANSWER_MS }).catch(() => ({}));
   }
@@ -79,7 +79,7 @@ export class HeartbeatSender implements Heartbeats {
     const { localPeer } = this.#parts;
     let via = this.#beats.get(channel)?.via ?? localPeer.self;
     let error: string | null = null;
-    for (via of heartbeatRoutes(heartbeatSenders(localPeer.peers()), via)) {
+    for (via of heartbeatRoutes(sendersAmong(localPeer.peers()), via)) {
       signal.throwIfAborted();
       const failure = await this.#courier.send(via, channel, BEAT);
       error = failure === null ? null : (error ?? failureText(failure));

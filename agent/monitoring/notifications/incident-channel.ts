@@ -14,7 +14,6 @@ import {
   afterRecords,
   draftsOf,
   dueIncidents,
-  incidentRecorder,
   NO_INCIDENTS,
   stepIncidents,
 } from '../../../src/monitoring/notifications/step-incidents.ts';
@@ -24,6 +23,7 @@ import { BY_KITH } from '../../lib/by-kith.ts';
 import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
 import type { PeerService } from '../../lib/peer-service/service.ts';
+import { alarmSender } from '../../../src/monitoring/notifications/senders.ts';
 
 /** Short because a user is waiting. */
 const ANSWER_MS = 1_500;
@@ -77,13 +77,13 @@ export class IncidentChannel implements Incidents {
     return (
       performance.now() - this.#firstLookAt >= FIRST_RECORD_MS &&
       localPeer.view().members.get(localPeer.self)?.state === 'member' &&
-      incidentRecorder(localPeer.peers()) === localPeer.self
+      alarmSender(localPeer.peers()) === localPeer.self
     );
   }
 
   async drafts(): Promise<readonly Incident[]> {
     const { localPeer, mesh } = this.#parts;
-    const recorder = incidentRecorder(localPeer.peers());
+    const recorder = alarmSender(localPeer.peers());
     if (recorder === undefined || recorder === localPeer.self) return draftsOf(this.#state);
     return await askPeer(mesh, recorder, draftsService, {}, { withinMs: ANSWER_MS }).catch(() => []);
   }
@@ -124,7 +124,7 @@ export class IncidentChannel implements Incidents {
     const told = problems.map(({ id, about }) => `${id} ${about}`).join();
     const tip = { apps, hasOtherProblems: told !== this.#toldProblems };
     if (apps.length === 0 && !tip.hasOtherProblems) return;
-    const recorder = incidentRecorder(localPeer.peers());
+    const recorder = alarmSender(localPeer.peers());
     if (recorder === undefined) return;
     try {
       if (recorder === localPeer.self) this.#take(tip);

@@ -148,13 +148,8 @@ export class Notifier implements AsyncDisposable {
     const alarms = this.#readAlarms();
     if (incidents.look(this.#seen?.alarms ?? [], this.#doctor.diagnosis))
       this.#tasks.run('record incidents', () => incidents.record());
-    const separate = this.#parts.courier.separateChannels();
     this.#perform(
-      stepNotifier(
-        this.#state,
-        { self: localPeer.self, statuses, channels, alarms, separate },
-        performance.now(),
-      ),
+      stepNotifier(this.#state, { self: localPeer.self, statuses, channels, alarms }, performance.now()),
     );
     // No message is due any more. The ledger reports one that was given up.
     if (!this.#isSender() || this.#state.retries.size === 0)

@@ -1,6 +1,5 @@
 import type { PeerId } from '../../../src/ids.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
-import { answersRoutinely } from '../../../src/monitoring/notifications/senders.ts';
 import type { Diagnosis } from '../../../src/monitoring/problems/alarms.ts';
 import { diagnose } from '../../../src/monitoring/problems/diagnose.ts';
 import type { Examination, Problem } from '../../../src/monitoring/problems/problem-types.ts';
@@ -71,9 +70,8 @@ export class RoutineDoctor {
     const statuses = this.#localPeer.peers();
     const silent = new Set<PeerId>();
     for (const { peer, verdict, facts } of statuses) {
-      const isAbsent = verdict !== 'alive' || facts === null;
-      if (isAbsent || !answersRoutinely(facts)) this.#examined.delete(peer);
-      if (isAbsent || (answersRoutinely(facts) && !this.#examined.has(peer))) silent.add(peer);
+      if (verdict !== 'alive' || facts === null) this.#examined.delete(peer);
+      if (!this.#examined.has(peer)) silent.add(peer);
     }
     const examinations = statuses.flatMap(({ peer }) => this.#examined.get(peer) ?? []);
     this.diagnosis = { problems: diagnose(this.#sight(), examinations), silent };

@@ -31,6 +31,7 @@ import type { PrimaryLink } from './workers/primary-link.ts';
 import { Workers } from './workers/workers.ts';
 import { staysBlocked, watchAgent } from './control/agent-watch.ts';
 import { Stops } from './stops/stops.ts';
+import { ROUTER_CAPABILITIES } from '../../../src/previous-release.ts';
 
 /** Connects this process to the agent and to the other router processes, and owns its listeners. */
 export class RouterProcess {
@@ -146,9 +147,7 @@ export class RouterProcess {
       pid: process.pid,
       build: ROUTER_BUILD,
       processes: this.#processes,
-      takesDeltas: true,
-      packsLogs: true,
-      hasGate: true,
+      ...ROUTER_CAPABILITIES,
       ...own,
     });
     apps.lead({ host: this.#options.host, near: own.httpPort, secure: own.httpsPort });

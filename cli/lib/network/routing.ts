@@ -33,7 +33,7 @@ export function printRouting(screen: Screen, app: string, routing: RoutingResour
   );
   for (const port of otherPorts(new Map(Object.entries(routing.rules))))
     screen.line(`Port ${port} has the default hostnames that start with ${port}-${app}.`);
-  const { ways_in: ways = [], warnings = [], not_set: absent = [] } = routing;
+  const { ways_in: ways, warnings = [], not_set: absent = [] } = routing;
   if (ways.length > 0) {
     screen.line();
     screen.heading('Other Ways In');

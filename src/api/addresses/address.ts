@@ -5,7 +5,6 @@ import { runsFollowedDyno, successionOf } from '../../network/floating/successio
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { FloatingAddress } from '../../ledger/addresses/address-types.ts';
-import { FORMAT_WITH_WAYS_IN } from '../../ledger/format.ts';
 import { isRehearsal } from '../../ledger/settings/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import { peerRef, type PeerRef } from '../peer-names.ts';
@@ -104,8 +103,6 @@ function whyUnable(
   const fact = facts === null ? undefined : factOn(facts, address);
   if (verdict !== 'alive' && fact?.obstacle !== 'other-network')
     return { obstacle: 'away', reason: `is ${verdict}` };
-  if (facts !== null && (facts.format ?? 1) < FORMAT_WITH_WAYS_IN)
-    return { obstacle: 'old-agent', reason: 'runs an older agent' };
   if (isRehearsal(view)) return { obstacle: 'unchecked', reason: 'belongs to a rehearsal' };
   if (fact === undefined) return { obstacle: 'unchecked', reason: 'has not checked its network yet' };
   return fact.obstacle === undefined

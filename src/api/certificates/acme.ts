@@ -11,8 +11,8 @@ export type AcmeResource = {
   /** The CA certificate (PEM) to trust for a private ACME directory. */
   readonly ca: string | null;
   readonly updated_at: string | null;
-  /** Omits the webhook's URL, which may contain a secret. Older agents omit the field. */
-  readonly dns_hook?: {
+  /** Omits the webhook's URL, which may contain a secret. */
+  readonly dns_hook: {
     readonly kind: 'command' | 'webhook';
     readonly zones: readonly string[];
     readonly wait_seconds: number;

@@ -20,8 +20,8 @@ export type HttpsResource = {
   readonly failure: string | null;
   /** The names of removed peers that may still have the private key. */
   readonly exposed_to: readonly string[];
-  /** The root that devices install for `.local` names and private addresses, as PEM, and its SHA-256. Older agents omit it. */
-  readonly local_root?: {
+  /** The root that devices install for `.local` names and private addresses, as PEM, and its SHA-256. */
+  readonly local_root: {
     readonly ca_cert: string;
     readonly fingerprint: string;
     /** Windows shows only this fingerprint. */

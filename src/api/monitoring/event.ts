@@ -12,7 +12,7 @@ export type EventResource = {
   readonly level: EventLevel;
   readonly message: string;
   readonly app: { readonly id: string; readonly name: string } | null;
-  /** Null if Kith acted by itself, or if an older agent did not record the user. */
+  /** Null if Kith acted by itself, or if the user was not recorded. */
   readonly user: string | null;
   /** For a deploy from git, the first line of the commit's message. */
   readonly commit_description?: string;

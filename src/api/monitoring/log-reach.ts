@@ -88,12 +88,10 @@ function describeCuts({ view, found, sinceUs: askedUs = 0, zone }: Search): read
   const cut = found.seen.filter(
     ({ cutBy, sinceUs }) => cutBy !== undefined && cutBy !== 'age' && (sinceUs ?? Infinity) > askedUs,
   );
-  return [...Map.groupBy(cut, ({ cutBy }) => cutBy)].map(([cutBy, hosts]) => {
+  return [...Map.groupBy(cut, ({ cutBy }) => cutBy)].map(([, hosts]) => {
     const wholeUs = Math.max(...hosts.map(({ sinceUs }) => sinceUs ?? 0));
     const before = wholeUs === 0 ? '' : ` before ${formatTime(wholeUs / 1_000, zone)}`;
     const names = namesOf(view, hosts);
-    if (cutBy === 'older-agent')
-      return `Lines${before} may be missing on ${names}, where an older Kith keeps only the last 1,500`;
     const types = new Set(hosts.flatMap(({ cutTypes = [] }) => cutTypes));
     const which = hosts.every(({ cutTypes = [] }) => cutTypes.length > 0)
       ? ` of ${listNames([...types])}`

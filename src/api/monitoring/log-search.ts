@@ -25,7 +25,7 @@ export type LogSearchResource = {
   readonly seen: readonly {
     readonly host: PeerRef;
     readonly since: string | null;
-    readonly cut_by: 'age' | 'space' | 'older-agent' | null;
+    readonly cut_by: 'age' | 'space' | null;
   }[];
   /** The hosts that may have lines of the range, and were not searched. */
   readonly missing: readonly { readonly host: PeerRef; readonly reason: 'silent' | 'away' | 'removed' }[];

@@ -13,8 +13,8 @@ export type MetricsFrame = {
   readonly range: MetricsRange;
   readonly step_seconds: number;
   readonly points: number;
-  /** That time by the responding peer's clock, for comparing points with logs and events. Older agents omit it. */
-  readonly ends_at?: string;
+  /** That time by the responding peer's clock, for comparing points with logs and events. */
+  readonly ends_at: string;
   /** Names of the peers that did not answer. Their share is missing from the figures. */
   readonly missing: readonly string[];
 };

@@ -1,5 +1,4 @@
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import { FORMAT_WITH_WAYS_IN } from '../../ledger/format.ts';
 import { insideOf } from '../../ledger/published-ports/inside-port.ts';
 import { hasJoinedLater, portAccess } from '../../ledger/published-ports/port-access.ts';
 import { withInherited } from '../../ledger/pipelines/review-rules.ts';
@@ -24,7 +23,7 @@ export type PublishedPortResource = {
   readonly proxy_protocol: boolean;
   /** `app`, `everyone`, or the port's own networks. Null for a port from before Kith 0.25, which ignores the app's rules. */
   readonly allow?: string | null;
-  /** Whom it admits now. Absent from older agents, whose ports admit everyone. */
+  /** Whom it admits now. Absent from Kith 0.24.0, whose ports admit everyone. */
   readonly admits?: {
     /** A client must be in each of these lists of networks. */
     readonly allow: readonly (readonly string[])[];
@@ -50,7 +49,6 @@ export function publishedPortResource(
   const inside = insideOf(app, port);
   const up = peers
     .filter(({ verdict }) => verdict !== 'down' && verdict !== 'gone')
-    .filter(({ facts }) => (facts?.format ?? 1) >= FORMAT_WITH_WAYS_IN)
     .flatMap(({ facts }) => (facts && dynosByApp(facts).get(app.id)) ?? [])
     .filter((dyno) => dyno.type === type && dyno.phase === 'up')
     .filter((dyno) => inside !== null || dyno.port !== null);

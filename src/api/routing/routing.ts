@@ -17,11 +17,11 @@ import { LOCKED_LOGIN, unlockHint } from '../../ledger/traffic/locked-login.ts';
 export type RoutingResource = {
   /** The rules that are set, as `PATCH` takes them. Passwords are hidden. */
   readonly rules: Readonly<Record<string, string>>;
-  /** The value of `buffering` while that rule is not set. The buildpack chooses it. Older agents omit it. */
-  readonly buffering_default?: 'on' | 'off';
-  /** The value of `compression` while that rule is not set: `on` for apps created by Kith 0.5.0 or later. Older agents omit it. */
-  readonly compression_default?: 'on' | 'off';
-  /** `APP.SUFFIX` answers only to the home network. Empty while the safeguard `private-names` is off. */
+  /** The value of `buffering` while that rule is not set. The buildpack chooses it. */
+  readonly buffering_default: 'on' | 'off';
+  /** The value of `compression` while that rule is not set. */
+  readonly compression_default: 'on' | 'off';
+  /** `APP.SUFFIX` answers only to the home network. Empty while the setting `private-names` is off. */
   readonly private_suffixes: readonly string[];
   /** The rules of other apps that send requests to this one. */
   readonly from: readonly { readonly app: string; readonly key: string }[];
@@ -29,8 +29,7 @@ export type RoutingResource = {
   readonly inherited?: readonly AccessRule[];
   /** Effects of the rules that are easy to miss. */
   readonly notes: readonly string[];
-  /** Older agents omit it. */
-  readonly ways_in?: readonly WayInResource[];
+  readonly ways_in: readonly WayInResource[];
   /** After a change: the protections that it has ended. Absent if there are none. */
   readonly warnings?: readonly string[];
   /** After a change: the rules to remove that were not set. Absent if there are none. */
@@ -45,7 +44,7 @@ export function routingResource(
   app: App,
   hostDomain: string | null,
   hasHashes = false,
-): RoutingResource {
+): Omit<RoutingResource, 'ways_in'> {
   const shown = [...app.routing].map(([key, value]): [string, string] => [
     key,
     key.startsWith('basic-auth:') && !hasHashes ? HIDDEN : shownValue(view, key, value),
@@ -55,7 +54,7 @@ export function routingResource(
   return {
     rules: Object.fromEntries(shown.sort(([a], [b]) => (a < b ? -1 : 1))),
     buffering_default: currentSlug(app)?.wantsBuffering === true ? 'on' : 'off',
-    compression_default: app.compressesByDefault === true ? 'on' : 'off',
+    compression_default: 'on',
     private_suffixes: view.settings.has('private-names') ? privateSuffixes(view, hostDomain) : [],
     from: liveApps(view).flatMap(({ name, routing }) =>
       [...routing].filter((rule) => appOfRule(...rule) === app.id).map(([key]) => ({ app: name, key })),

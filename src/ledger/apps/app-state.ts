@@ -216,7 +216,6 @@ export function toApp(
     createdAt: created.hlc.ms,
     updatedAt,
     maintenance: state.maintenance[0]?.value ?? false,
-    ...(created.body.compresses && { compressesByDefault: true }),
     features: new Set(
       [...state.features].flatMap(([feature, writes]) => (writes[0]?.value === true ? [feature] : [])),
     ),

@@ -182,8 +182,6 @@ export type App = Traffic & {
   readonly createdAt: number;
   readonly updatedAt: number;
   readonly maintenance: boolean;
-  /** The default of the routing rule `compression` is `on`. Absent for an app that an older agent created. */
-  readonly compressesByDefault?: true;
   /** Names of the enabled features. */
   readonly features: ReadonlySet<string>;
   readonly given?: Given;

@@ -13,6 +13,7 @@ import { actorOf } from '../access/permissions.ts';
 import type { UserEmail } from '../values.ts';
 import { mustNotTakeAppName } from '../zones/must-not-be-reserved.ts';
 import { markedBuildpacks, NO_LAYOUT, type Layout } from './layout.ts';
+import { COMPRESSION_MARK } from '../../previous-release.ts';
 
 const NAME_LENGTH_MIN = 3;
 const NAME_LENGTH_MAX = 30;
@@ -65,7 +66,7 @@ export function createApp(
         name: appName,
         owner: user,
         request,
-        compresses: true,
+        ...COMPRESSION_MARK,
         ...(namesStack && { namesStack }),
       },
     },

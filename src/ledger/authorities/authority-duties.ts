@@ -1,5 +1,4 @@
 import type { Duty } from '../duty.ts';
-import { FORMAT_WITH_THEFTS } from '../format.ts';
 import { isExposed, mayReplace } from '../thefts/exposed.ts';
 import type { Sealed } from '../values.ts';
 import type { View } from '../view.ts';
@@ -10,7 +9,7 @@ type Keyed = { readonly key: Sealed };
 export function authorityDuties(view: View): readonly Duty[] {
   const dutyFor = (kind: Duty['kind'], ...keys: readonly (Keyed | null | undefined)[]): readonly Duty[] =>
     keys.some((each) => needsNewKey(view, each))
-      ? [{ kind, key: `${kind}/${view.dataKey}`, format: FORMAT_WITH_THEFTS, needsDisk: true }]
+      ? [{ kind, key: `${kind}/${view.dataKey}`, needsDisk: true }]
       : [];
   return [...dutyFor('authority', view.ca, view.https.domain?.authority), ...dutyFor('account', view.acme)];
 }

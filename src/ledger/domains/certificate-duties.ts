@@ -33,7 +33,7 @@ export function certificateDuties(view: View): readonly Duty[] {
         // An older agent orders nothing for a name that an upload covers.
         if (app.certs.values().some((cert) => cert.acm === null && coversDomain(cert, domain.hostname)))
           return { ...duty, format: FORMAT_WITH_SAFE_DEFAULTS };
-        return hook === null ? duty : { ...duty, format: 4 };
+        return duty;
       });
   });
 }

@@ -1,7 +1,7 @@
 import type { AppId, CertId } from '../../ids.ts';
 import type { UserEmail } from '../values.ts';
 
-/** The user who added a domain, and whether they were an admin then. Unknown before version 6. */
+/** The user who added a domain, and whether they were an admin then. A stored op may not say. */
 export type AddedBy = { readonly user: UserEmail; readonly isAdmin: boolean };
 
 /** Ops for custom domains: an app's hostnames other than its default one. */

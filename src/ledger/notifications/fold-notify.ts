@@ -2,7 +2,7 @@ import type { OpId } from '../../ids.ts';
 import { assertNever } from '../../step.ts';
 import type { FoldOp } from '../fold-op.ts';
 import { writtenBy, type Register } from '../register.ts';
-import { isClosedUnknowingly } from './newer-subjects.ts';
+import { isClosedUnknowingly } from './closed-unknowingly.ts';
 import type { Channel, NotifyBody, Told } from './notify-types.ts';
 
 type ToldBy = Told & { readonly at: number; readonly op: OpId };

@@ -37,7 +37,6 @@ export type NotifyBody =
       readonly url: Sealed;
       readonly past: readonly string[];
     }
-  /** A separate kind hides a heartbeat from older agents, which could not read its URL. */
   | { readonly kind: 'notify.heartbeat'; readonly channel: string; readonly url: Sealed }
   | { readonly kind: 'notify.remove'; readonly channel: string }
   | ({ readonly kind: 'notify.told' } & ToldRecord);

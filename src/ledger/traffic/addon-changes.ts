@@ -16,7 +16,7 @@ function addonChanges(app: App, id: ReleaseId): readonly [string, ConfigWrite][]
   const newest = canary?.newest ?? app.heldBack ?? current;
   if (newest === null || newest === id) return [];
   if (id !== current && id !== canary?.release && id !== readyFallback(app)?.id) return [];
-  // A provider also replaces the app's own copies of a stolen login. Older agents leave those out during a canary.
+  // A provider also replaces the app's own copies of a stolen login.
   const isOfAddon = (writer: Release | undefined): boolean =>
     writer?.cause === 'addon' || (canary === null && writer?.user.endsWith('@addons.heroku.com') === true);
   const own = releases.get(id)?.config;

@@ -1,4 +1,4 @@
-/** Stands for `timeout=none`. It is a number, ten years, so that older agents apply it too. */
+/** Stands for `timeout=none`. It is a number, ten years, so that the router needs no special case. */
 export const NO_TIMEOUT = '315360000';
 
 /** The rules that a new image app starts with, as users write them. Under Docker, nothing ends a quiet connection. */

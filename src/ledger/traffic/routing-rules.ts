@@ -56,8 +56,8 @@ export function routingRules(rules: Rules): RoutingRules {
   };
 }
 
-export function compresses({ routing, compressesByDefault }: App): boolean {
-  return routing.has('compression') ? routing.get('compression') === 'on' : compressesByDefault === true;
+export function compresses({ routing }: App): boolean {
+  return routing.get('compression') !== 'off';
 }
 
 export function isHeaderRule(key: string): boolean {

@@ -6,7 +6,6 @@
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { Absence } from '../../ledger/events/event-types.ts';
-import { FORMAT_WITH_EVENTS } from '../../ledger/format.ts';
 
 /** After a host answers again, its facts get this long to show whether its agent is a new one. */
 export const SETTLE_MS = 4_000;
@@ -50,8 +49,7 @@ export function watchHosts(
   now: number,
 ): { readonly watch: HostWatch; readonly ended: readonly Absence[] } {
   const isReporter = !statuses.some(
-    ({ peer, verdict, facts }) =>
-      peer < self && verdict === 'alive' && (facts?.format ?? 1) >= FORMAT_WITH_EVENTS,
+    ({ peer, verdict, facts }) => peer < self && verdict === 'alive' && facts !== null,
   );
   const known = new Map(watch.away.map((each) => [each.host, each]));
   const present = new Map<PeerId, string>();

@@ -29,7 +29,7 @@ export type LogFindings = {
     readonly peer: PeerId;
     readonly sinceUs: number | null;
     /** Why it has no earlier lines. Absent if none were dropped. */
-    readonly cutBy?: 'age' | 'space' | 'older-agent';
+    readonly cutBy?: 'age' | 'space';
     /** With `space`: only these process types were cut, and the others reach further back. */
     readonly cutTypes?: readonly string[];
     /** About how many lines of the searched time it lacks, because of a flood, a full disk or a damaged file. */

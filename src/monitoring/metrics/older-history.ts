@@ -1,14 +1,6 @@
-/* Agents before format 22 keep one day, without peaks. */
+/* Reads the history file of formats below 22, which has one day, without peaks. */
 import { z } from 'zod';
-import {
-  packSample,
-  sampleShape,
-  samplesIn,
-  ticksPerPoint,
-  type History,
-  type Sample,
-  type Samples,
-} from './history.ts';
+import { packSample, sampleShape, ticksPerPoint, type History, type Sample } from './history.ts';
 
 const COARSE_TICKS = ticksPerPoint('24h');
 const tierShape = z.array(z.object({ at: z.number(), sample: sampleShape }));
@@ -24,14 +16,6 @@ export function parseOlderHistory(stored: unknown): History {
     return rest.seconds < 0.5 ? parts : [{ at, sample: rest }, ...parts];
   });
   return { tick, entries: entries.map(({ at, sample }) => packSample(at, sample)) };
-}
-
-/** Shows their day as the end of a week. */
-export function weekOfDay(day: Samples, apps: readonly string[]): Samples {
-  const entries = day.flatMap((sample, point) =>
-    sample ? packSample((point + 1) * COARSE_TICKS, sample) : [],
-  );
-  return samplesIn({ tick: day.length * COARSE_TICKS, entries }, '7d', apps);
 }
 
 function without(whole: Sample, part: Sample): Sample {

@@ -11,7 +11,7 @@ export const PEAK_ROW = {
   p95Ms: 6,
 } as const;
 
-/** Completes the stored peaks with the averages of an app's row, which are all that a tick or an older agent has. */
+/** Completes the stored peaks with the averages of an app's row, which are all that a tick or a stored day without peaks has. */
 export function peaksOf([memory = 0, cpu = 0, ...counts]: Row, seconds: number, stored: Row = []): Row {
   // Rounds up, so that no peak is below its average.
   const rate = (sum: number): number => Math.ceil((sum * 1_000) / seconds) / 1_000;

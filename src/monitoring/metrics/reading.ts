@@ -14,7 +14,7 @@ export type HostReading = z.infer<typeof hostShape>;
 
 export const readingShape = z.object({
   host: hostShape,
-  /** Null if the router did not answer. Routers of older versions never do. */
+  /** Null if the router did not answer. */
   router: z.object({ run: z.string(), apps: rowsShape }).nullable(),
   /** The sum over each app's dynos on this host, by app id. */
   usage: z.record(z.string(), z.object({ memoryMiB: z.number(), cpu: z.number() })),

@@ -24,16 +24,16 @@ export type AppSeries = {
   readonly memory_mib: Series;
   /** Busy cores, summed over all dynos. */
   readonly cpu: Series;
-  /** Over the whole range. Older agents omit it. */
-  readonly totals?: {
+  /** Over the whole range. */
+  readonly totals: {
     readonly requests: number;
     /** Responses with a 5xx status. */
     readonly errors: number;
     readonly p50_ms: number | null;
     readonly p95_ms: number | null;
   };
-  /** The highest values within each step, where the other series have averages. Older agents omit them. */
-  readonly peaks?: {
+  /** The highest values within each step, where the other series have averages. */
+  readonly peaks: {
     readonly requests_per_second: Series;
     /** Responses with a 5xx status. */
     readonly errors_per_second: Series;
@@ -56,8 +56,8 @@ export type HostSeries = {
   readonly disk_total_mib: Series;
   /** All null if the host has no sensor. */
   readonly temperature_celsius: Series;
-  /** The highest values within each step. Older agents omit them. */
-  readonly peaks?: Readonly<
+  /** The highest values within each step. */
+  readonly peaks: Readonly<
     Record<'load' | 'memory_used_mib' | 'disk_used_mib' | 'temperature_celsius', Series>
   >;
 };

@@ -33,7 +33,7 @@ export type Alarm = {
   readonly lingersMs?: number;
   /** Alarms of one group and event share a message if they are due together. */
   readonly group?: string;
-  /** The hold for a channel that gets each event separately, if that differs. */
+  /** The hold for the timeline, which gets each event separately, if that differs. */
   readonly separateHoldMs?: number;
   /** A single event whose subject ends with `/DATE`. A channel gets no two within a month. */
   readonly isMonthly?: true;
@@ -62,7 +62,7 @@ export function isAboutHost({ subject }: Pick<Alarm, 'subject'>): boolean {
   return subject.startsWith('host/');
 }
 
-/** The alarm for a channel that gets each event separately. */
+/** The alarm for the timeline, which gets each event separately. */
 export function separately({
   coveredBy: _cause,
   lingersMs: _lingers,

@@ -4,26 +4,18 @@
  */
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import { FORMAT_WITH_MONITORS } from '../../ledger/format.ts';
 import { isRehearsal } from '../../ledger/settings/standing.ts';
 import type { View } from '../../ledger/view.ts';
-import { sendersAmong } from './senders.ts';
+import { alarmSender } from './senders.ts';
 
 /** Uptime Kuma expects a request every 60 seconds by default. */
 export const HEARTBEAT_MS = 50_000;
 /** Healthchecks.io ignores more than five requests in a minute. */
 const ROUTES_MAX = 3;
 
-/** The first one sends, and the others help if it cannot reach the monitor. */
-export function heartbeatSenders(statuses: readonly PeerStatus[]): readonly PeerId[] {
-  return sendersAmong(statuses.filter(({ facts }) => (facts?.format ?? 1) >= FORMAT_WITH_MONITORS));
-}
-
 /** A rehearsal or a removed host must stay silent, because its requests would hide the real cluster's death. */
 export function sendsHeartbeats(view: View, statuses: readonly PeerStatus[], self: PeerId): boolean {
-  return (
-    !isRehearsal(view) && view.members.get(self)?.state === 'member' && heartbeatSenders(statuses)[0] === self
-  );
+  return !isRehearsal(view) && view.members.get(self)?.state === 'member' && alarmSender(statuses) === self;
 }
 
 /** The hosts to try for one beat. It starts with the one that was tried last, so each gets its turn while all fail. */

@@ -7,8 +7,6 @@
  * its count has doubled, and when no repeat can join it any more.
  * If the sender dies meanwhile, the count can therefore be too low, and the end too late.
  */
-import type { PeerId } from '../../ids.ts';
-import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import {
   INCIDENTS_PER_OP_MAX,
   type Account,
@@ -22,10 +20,7 @@ import {
   withDrafts,
 } from '../../ledger/events/incidents-in.ts';
 import { withAccount, withRepeat } from '../../ledger/events/occurrences.ts';
-import { FORMAT_WITH_FALLBACKS } from '../../ledger/format.ts';
-import { haveUpgraded } from '../../upgraded.ts';
 import { unclear } from './alarm.ts';
-import { alarmSender } from './senders.ts';
 import { nextWatch, type Watch } from './watch.ts';
 import { isUnexamined, type Diagnosis } from '../problems/alarms.ts';
 import type { IncidentAlarm } from '../problems/incident-alarms.ts';
@@ -81,10 +76,6 @@ export type IncidentSight = {
 
 /** In ms. Unlike `mono`, `uptime` includes the time that a laptop sleeps. */
 type Clocks = { readonly mono: number; readonly wall: number; readonly uptime: number };
-
-export function incidentRecorder(statuses: readonly PeerStatus[]): PeerId | undefined {
-  return haveUpgraded(statuses, FORMAT_WITH_FALLBACKS) ? alarmSender(statuses) : undefined;
-}
 
 export function stepIncidents(state: IncidentsState, sight: IncidentSight, now: Clocks): IncidentsState {
   const bootedAt = now.wall - now.uptime;

@@ -12,16 +12,14 @@ import { unitOf } from '../../prng.ts';
 import { backOffMs, type BackOff } from '../../back-off.ts';
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import { isNewerSubject } from '../../ledger/notifications/newer-subjects.ts';
 import { TOLD_CHARS_MAX } from '../../ledger/notifications/notify-bodies.ts';
 import type { Channel, ToldRecord } from '../../ledger/notifications/notify-types.ts';
 import { plainLine } from '../../lib/text/plain-text.ts';
 import type { Step } from '../../step.ts';
 import { changesFor } from './changes.ts';
 import { mergeChanges } from './merge-changes.ts';
-import { FORMAT_WITH_PROBED_CHANNELS } from '../../ledger/format.ts';
-import { isAboutHost, separately, type Alarm, type Message } from './alarm.ts';
-import { alarmSender, seesMajority, sendersAmong } from './senders.ts';
+import { isAboutHost, type Alarm, type Message } from './alarm.ts';
+import { seesMajority, sendersAmong } from './senders.ts';
 import { nextWatch, RECONNECT_MS, type Watch } from './watch.ts';
 
 export const LOOK_EVERY_MS = 2_000;
@@ -60,13 +58,9 @@ type Retry = { readonly attempts: number; readonly at: number; readonly isProbed
 /** Times are in monotonic ms. */
 export type NotifierState = {
   readonly watch: Watch;
-  /** For the channels in `Sight.separate`. */
-  readonly separateWatch: Watch;
   readonly lookedAt: number;
   /** Null while another peer is the sender. */
   readonly senderSince: number | null;
-  /** Null while another peer comes first. If that is an older agent, this peer may still send the newer events. */
-  readonly firstSince: number | null;
   /** Channels with a delivery under way. */
   readonly busy: readonly string[];
   /** By message id. */
@@ -77,10 +71,8 @@ export type NotifierState = {
 
 export const NEW_NOTIFIER: NotifierState = {
   watch: new Map(),
-  separateWatch: new Map(),
   lookedAt: 0,
   senderSince: null,
-  firstSince: null,
   busy: [],
   retries: new Map(),
   unrecorded: [],
@@ -91,18 +83,16 @@ export type Sight = {
   readonly statuses: readonly PeerStatus[];
   readonly channels: ReadonlyMap<string, Channel>;
   readonly alarms: readonly Alarm[];
-  /** The channels that get each event separately, because programs from before format 17 may read them. */
-  readonly separate?: ReadonlySet<string>;
 };
 
 /** Whether nothing is under way, and nothing waits for time to pass. */
 export function isCalm(state: NotifierState): boolean {
-  const { watch, separateWatch, lookedAt, senderSince, firstSince, busy, retries, unrecorded } = state;
+  const { watch, lookedAt, senderSince, busy, retries, unrecorded } = state;
   return (
     busy.length + unrecorded.length === 0 &&
     (senderSince === null || retries.size === 0) &&
-    [senderSince, firstSince].every((since) => since === null || lookedAt - since >= TAKEOVER_MS) &&
-    [watch, separateWatch].every((each) => each.values().every(({ isSteady }) => isSteady))
+    (senderSince === null || lookedAt - senderSince >= TAKEOVER_MS) &&
+    watch.values().every(({ isSteady }) => isSteady)
   );
 }
 
@@ -119,16 +109,8 @@ export function stepNotifier(
   const state = observe(before, sight, senders[0] === sight.self, now);
   const effects = state.unrecorded.map((record): NotifierEffect => ({ tag: 'record', record }));
   if (state.senderSince === null || now - state.senderSince < TAKEOVER_MS) return { state, effects };
-  const sendsAll = state.firstSince !== null && now - state.firstSince >= TAKEOVER_MS;
-  const isSeparate = (channel: string): boolean => sight.separate?.has(channel) === true;
   const changes = [...sight.channels.values()].flatMap((channel) =>
-    mergeChanges(
-      changesFor(
-        channel,
-        isSeparate(channel.id) ? state.separateWatch : state.watch,
-        state.unrecorded,
-      ).filter(({ record }) => sendsAll || isNewerSubject(record.subject)),
-    ),
+    mergeChanges(changesFor(channel, state.watch, state.unrecorded)),
   );
   const busy = [...state.busy];
   for (const { record, message, others } of changes) {
@@ -141,9 +123,7 @@ export function stepNotifier(
     const via = senders[attempts % senders.length] ?? sight.self;
     const isInDoubt =
       record.told.isOpen && (!seesMajority(sight.statuses) || (attempts > 0 && isAboutHost(record)));
-    // Such an alarm has had its whole hold, so only a repeated attempt can be stale.
-    const isFresh = isSeparate(record.channel) && attempts === 0;
-    const isProbe = isInDoubt && !isFresh && isProbed !== true && canProbe(sight, via);
+    const isProbe = isInDoubt && isProbed !== true;
     effects.push({ tag: 'send', record, message, others, via, isProbe });
   }
   const due = new Set(changes.map(({ message }) => message?.id));
@@ -184,34 +164,18 @@ export function settleSend(
   };
 }
 
-/** An older agent would deliver the message. */
-function canProbe({ statuses }: Sight, via: PeerId): boolean {
-  return statuses.some(
-    ({ peer, facts }) => peer === via && (facts?.format ?? 1) >= FORMAT_WITH_PROBED_CHANNELS,
-  );
-}
-
 function observe(
   state: NotifierState,
-  { self, statuses, channels, alarms, separate }: Sight,
-  isFirst: boolean,
+  { channels, alarms }: Sight,
+  isSender: boolean,
   now: number,
 ): NotifierState {
-  const { watch, separateWatch, senderSince, firstSince } =
-    now - state.lookedAt > STALL_MS ? NEW_NOTIFIER : state;
-  const { merged = [], apart } = Object.groupBy(channels.values(), ({ id }) =>
-    separate?.has(id) === true ? 'apart' : 'merged',
-  );
+  const { watch, senderSince } = now - state.lookedAt > STALL_MS ? NEW_NOTIFIER : state;
   return {
     ...state,
     lookedAt: now,
-    watch: nextWatch(watch, alarms, merged, now),
-    separateWatch:
-      apart === undefined
-        ? NEW_NOTIFIER.separateWatch
-        : nextWatch(separateWatch, alarms.map(separately), apart, now, false),
-    senderSince: isFirst || alarmSender(statuses) === self ? (senderSince ?? now) : null,
-    firstSince: isFirst ? (firstSince ?? now) : null,
+    watch: nextWatch(watch, alarms, [...channels.values()], now),
+    senderSince: isSender ? (senderSince ?? now) : null,
     unrecorded: state.unrecorded.filter(
       ({ channel, subject, told }) =>
         channels.has(channel) && (channels.get(channel)?.told.get(subject)?.serial ?? 0) < told.serial,

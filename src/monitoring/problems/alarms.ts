@@ -168,7 +168,7 @@ function alarmOf({ subject, rule, found }: Raised, cause?: Problem): Alarm {
   const grouped = rule.isGrouped && { group: rule.topic ?? rule.event };
   if (RECOVERIES[rule.event] === null)
     return { subject, state: 'once', notice, ...grouped, ...(rule.isMonthly && { isMonthly: true }) };
-  const { id, severity, what = '', about, involves, record } = found;
+  const { id, severity, what, about, involves, record } = found;
   return {
     ...grouped,
     trouble: {
@@ -209,7 +209,7 @@ function noticeOf({ event }: AlarmRule, found: Problem): Notice {
   return {
     event,
     ...(app !== undefined && { apps: [app] }),
-    title: hideUrlSecrets(found.what ?? found.message),
+    title: hideUrlSecrets(found.what),
     text: textOf(found),
     ...found.notice,
   };

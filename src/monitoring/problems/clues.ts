@@ -1,7 +1,7 @@
 import type { View } from '../../ledger/view.ts';
 import type { Problem } from './problem-types.ts';
 
-/** Completes each clue with what the problem involves. Most checks know only a host's name, and older agents send no clue. */
+/** Completes each clue with what the problem involves. Most checks know only a host's name. */
 export function withClues({ members }: View, problems: readonly Problem[]): readonly Problem[] {
   return problems.map((each) => {
     const { clue, involves } = each;

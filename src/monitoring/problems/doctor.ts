@@ -21,17 +21,16 @@ export type DoctorResource = {
   readonly quarantined: readonly { readonly op: string; readonly reason: string }[];
   /** The number of ops whose parents have not arrived yet. */
   readonly waiting: number;
-  /** Older agents leave it out. */
-  readonly losses?: readonly HostLoss[];
+  readonly losses: readonly HostLoss[];
   /** What each volume, database and host folder would survive. Absent if there are none. */
   readonly data?: readonly DataResource[];
   /** Present if most data is on one host, and these switches would even that out. */
   readonly spread?: readonly PlannedSwitch[];
   /** Absent for a cluster in one place. */
   readonly uplinks?: readonly UplinkLoss[];
-  /** What is not set up yet. Older agents leave it out. */
-  readonly missing?: readonly MissingStep[];
-  /** Which runtime each host uses, and why. Older agents leave it out. */
+  /** What is not set up yet. */
+  readonly missing: readonly MissingStep[];
+  /** Which runtime each host uses, and why. Absent on a removed host. */
   readonly runtimes?: readonly HostRuntime[];
   /** What is left until the cluster equals a new one. Absent if nothing is open. */
   readonly upgrade_steps?: UpgradeStepsResource;

@@ -73,9 +73,9 @@ export type Description = Pick<ProblemResource, 'hint' | 'remedy' | 'group' | 'c
   readonly hasOwnCause?: boolean;
 };
 
-/** Something that is wrong now. One from an agent below format 13 has no `what`. */
+/** Something that is wrong now. */
 export type Problem = ProblemResource &
-  Partial<Omit<Description, 'about' | 'hurtsVisitors'>> & {
+  Omit<Description, 'about' | 'hurtsVisitors'> & {
     readonly about?: string;
     /** The host without which nobody can tell whether the problem lasts. */
     readonly host?: PeerId;

@@ -6,7 +6,6 @@
  * the claims of distant ones. A holder keeps listening, and lets go if the address answers elsewhere on its network.
  */
 import type { PeerFacts } from '../../facts.ts';
-import { FORMAT_WITH_NEARNESS } from '../../ledger/format.ts';
 import { areNear, type Places } from '../../hosts/nearness/places.ts';
 import { factOn, holderOf } from './holders.ts';
 
@@ -15,8 +14,8 @@ const VIRTUAL_MAC = /^00:00:(5e|0c):/;
 
 /** Whether the two peers might be on different networks that both contain the address. */
 export function areDistant(places: Places, address: string, a: PeerFacts, b: PeerFacts): boolean {
-  // An IPv6 holder cannot always hear a second one, and an older agent would yield to any holder.
-  if (address.includes(':') || Math.min(a.format ?? 1, b.format ?? 1) < FORMAT_WITH_NEARNESS) return false;
+  // An IPv6 holder cannot always hear a second one.
+  if (address.includes(':')) return false;
   // Wi-Fi with client isolation needs a relay and passes no ARP between hosts, but it is one network.
   const gateway = factOn(a, address)?.gateway;
   if (gateway !== undefined && gateway === factOn(b, address)?.gateway && !VIRTUAL_MAC.test(gateway))

@@ -1,7 +1,6 @@
 import type { PeerFacts } from '../../facts.ts';
 import type { PeerId, ProcessType } from '../../ids.ts';
 import type { FloatingAddress } from '../../ledger/addresses/address-types.ts';
-import { FORMAT_WITH_WAYS_IN } from '../../ledger/format.ts';
 import { rendezvousOrder } from '../../ledger/home.ts';
 import type { View } from '../../ledger/view.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
@@ -36,7 +35,6 @@ export function successionOf(view: View, floating: FloatingAddress, live: readon
  * new address counts as fit, so that the peers do not all take it at once. Closed ports count least.
  */
 function fitnessOf(view: View, floating: FloatingAddress, facts: PeerFacts, holder: PeerId | null): number {
-  if ((facts.format ?? 1) < FORMAT_WITH_WAYS_IN) return UNFIT;
   if (factOn(facts, floating.address)?.obstacle !== undefined) return UNFIT;
   // The address must not move just because one peer reports on a new port sooner than another.
   const closed = closedPorts(view, facts) ?? (facts.peer === holder ? 0 : Infinity);

@@ -13,7 +13,7 @@ export type ServedCert = {
   /** Lower-case hostnames that the certificate covers: `www.example.com`, `*.example.com`. */
   readonly names: readonly string[];
   readonly cert: string;
-  /** Wall ms. Older agents omit it. */
+  /** Wall ms. */
   readonly expiresAt?: number;
   /** Null if the agent cannot decrypt the key right now. A router that already has the key keeps using it. */
   readonly key: string | null;
@@ -24,13 +24,13 @@ export type ServedCert = {
  * only in the memory of the agent and router and on the socket between them.
  */
 export type CertTable = {
-  /** Users' certificates. Older routers need those of an app that expire last to come first. */
+  /** Users' certificates. */
   readonly certs: Readonly<Record<CertId, ServedCert>>;
   /** The certificate assigned to each domain. */
   readonly ofDomains: Readonly<Record<string, CertId>>;
-  /** The certificate of the cluster domain. Older agents omit the field. */
+  /** The certificate of the cluster domain. */
   readonly ofCluster?: NamedPair | null;
-  /** Certificates that the local root accepts, by hostname or IP address. Older agents omit the field. */
+  /** Certificates that the local root accepts, by hostname or IP address. */
   readonly local?: Readonly<Record<string, TlsPair>>;
   /** Cluster-issued certificates for each app's built-in hostnames. */
   readonly ofApps: Readonly<Record<AppId, TlsPair>>;

@@ -23,7 +23,6 @@ function keepUp<Served extends { readonly up: readonly RouteTarget[] }>(
   next: Readonly<Record<string, Served>>,
   unheard: ReadonlySet<PeerId>,
 ): Readonly<Record<string, Served>> {
-  // Tables from older agents have no `ports`.
   if (last === undefined) return next;
   return Object.fromEntries(
     Object.entries(next).map(([key, served]) => {

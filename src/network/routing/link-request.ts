@@ -4,7 +4,7 @@ import { valueOf } from './http1/http-syntax.ts';
 
 /**
  * Marks an inquiry: a router-to-router request for the status of earlier requests. Like all `kith-` headers, it is
- * stripped from client requests. An older router responds with `no-such-dyno`, which only shows that it is alive.
+ * stripped from client requests.
  */
 const LINKS_HEADER = 'kith-links';
 const HOST = 'kith';

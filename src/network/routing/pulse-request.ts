@@ -3,7 +3,7 @@ import { valueOf } from './http1/http-syntax.ts';
 import type { RequestHead } from './http1/request-head.ts';
 import type { ResponseHead } from './http1/response-head.ts';
 
-/** Like all `kith-` headers, it is stripped from clients' requests. An older router answers without it. */
+/** Like all `kith-` headers, it is stripped from clients' requests. */
 const HEADER = 'kith-pulse';
 const HOST = 'kith';
 

@@ -5,7 +5,7 @@ import type { RequestHead } from './http1/request-head.ts';
 import type { ResponseHead } from './http1/response-head.ts';
 import type { Place } from '../../place.ts';
 
-/** Like all `kith-` headers, these are stripped from clients' requests. An older router answers without them. */
+/** Like all `kith-` headers, these are stripped from clients' requests. */
 const ORDER_HEADER = 'kith-stop';
 const APPS_HEADER = 'kith-apps';
 const FOLDERS_HEADER = 'kith-folders';
@@ -82,7 +82,7 @@ export function writeStopAnswer({ hasStopped, apps, folders }: StopAnswer): stri
   ].join('\r\n');
 }
 
-/** Null for the answer of an older router. */
+/** Null for an answer without these headers. */
 export function parseStopAnswer({ headers }: Pick<ResponseHead, 'headers'>): StopAnswer | null {
   const outcome = valueOf(headers, ORDER_HEADER);
   if (outcome === null) return null;

@@ -113,7 +113,7 @@ export type Outsiders = {
   /** Proves that a connection comes from the agent. */
   readonly token: string;
   readonly publicDomain: string | null;
-  /** These apply even while the safeguard `private-names` is off. */
+  /** These apply even while the setting `private-names` is off. */
   readonly privateSuffixes: readonly string[];
 };
 
@@ -128,7 +128,7 @@ export type RouteTable = {
   readonly hosts: Hosts<AppId>;
   /** `APP.<suffix>` serves the app named APP: `localhost`, `local` and the cluster's own domain. */
   readonly suffixes: readonly string[];
-  /** The suffixes whose names answer only to the home network. Absent while that safeguard is off. */
+  /** The suffixes whose names answer only to the home network. Absent while the setting `private-names` is off. */
   readonly privateSuffixes?: readonly string[];
   readonly names: Readonly<Record<string, AppId>>;
   /** Names and wildcards whose connections go to the agent unopened, unless an app here has the name. */

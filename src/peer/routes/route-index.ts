@@ -10,7 +10,6 @@ import { isMadeFrom } from '../work.ts';
 import { areNear } from '../../hosts/nearness/places.ts';
 import { placesIn } from '../places-in.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
-import { FORMAT_WITH_FALLBACKS } from '../../ledger/format.ts';
 
 /** Peers that receive traffic. A `restarting` peer's router and dynos keep running without its agent. */
 const ROUTED_VERDICTS = new Set(['alive', 'restarting']);
@@ -21,8 +20,6 @@ type PeerDynos = {
   readonly isFar: boolean;
   /** Its agent has just fallen silent, and there is no verdict on its host yet. */
   readonly isSuspect: boolean;
-  /** An older agent never asks its dynos, so no visitor must wait for their answer. */
-  readonly asks: boolean;
   readonly byApp: ReadonlyMap<AppId, readonly DynoFact[]>;
 };
 
@@ -65,7 +62,6 @@ export function changedApps(last: RouteIndex, next: RouteIndex): Set<AppId> {
       after &&
       before.isFar === after.isFar &&
       before.isSuspect === after.isSuspect &&
-      before.asks === after.asks &&
       JSON.stringify(before.places) === JSON.stringify(after.places)
         ? differing(before.byApp, after.byApp)
         : [...(before?.byApp.keys() ?? []), ...(after?.byApp.keys() ?? [])];
@@ -86,12 +82,11 @@ export function candidatesOf(
   const found = new Map<AppId, RouteCandidate[]>();
   for (const app of apps) found.set(app, local.get(app)?.map((life) => localCandidate(self, life)) ?? []);
   const suspects = new Map<AppId, RouteCandidate[]>();
-  for (const [peer, { byApp, places, isFar, isSuspect, asks }] of remote) {
+  for (const [peer, { byApp, places, isFar, isSuspect }] of remote) {
     for (const app of apps.intersection(byApp)) {
       if (isSuspect && !suspects.has(app)) suspects.set(app, []);
       const dynos = (isSuspect ? suspects : found).get(app);
-      for (const fact of byApp.get(app) ?? [])
-        dynos?.push(remoteCandidate(peer, places, asks ? fact : { ...fact, answer: 'good' }, isFar));
+      for (const fact of byApp.get(app) ?? []) dynos?.push(remoteCandidate(peer, places, fact, isFar));
     }
   }
   for (const [app, dynos] of suspects) {
@@ -125,8 +120,7 @@ function peerDynos(
   const isSuspect = isSuspected(state, facts.peer);
   const from = [facts, isFar, isSuspect, state.linkEnds.get(facts.peer), state.identity];
   if (last !== undefined && isMadeFrom(last.from, from)) return last;
-  const asks = (facts.format ?? 1) >= FORMAT_WITH_FALLBACKS;
-  return { from, isFar, isSuspect, asks, places: routerPlaces(state, facts), byApp: dynosByApp(facts) };
+  return { from, isFar, isSuspect, places: routerPlaces(state, facts), byApp: dynosByApp(facts) };
 }
 
 type Groups = ReadonlyMap<AppId, readonly unknown[]>;

@@ -158,9 +158,7 @@ function staleApps(last: BuiltRoutes, view: View, index: RouteIndex): ReadonlySe
     [...last.view.apps.keys(), ...view.apps.keys()].filter(
       (id) => last.view.apps.get(id) !== view.apps.get(id),
     );
-  for (const id of dequal(last.view.safeguards, view.safeguards)
-    ? changed
-    : [...changed, ...view.apps.keys()])
+  for (const id of dequal(last.view.settings, view.settings) ? changed : [...changed, ...view.apps.keys()])
     stale.add(id);
   // Review apps have rules of the other apps in their pipeline.
   const pipelines = new Set(

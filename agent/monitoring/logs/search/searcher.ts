@@ -1,6 +1,6 @@
 /*
  * A search is a request of the `logs` service with the field `search`. The peer sends each hit, followed by its context
- * lines, and ends with `searched`. An older agent ignores the field and sends its ring, which the asker then searches.
+ * lines, and ends with `searched`.
  */
 import type { Logger } from 'pino';
 import { z } from 'zod';
@@ -23,12 +23,11 @@ import { openStream } from '../../../lib/peer-service/ask.ts';
 import { jsonLines, toJsonLine } from '../../../lib/processes/json-lines.ts';
 import { Semaphore } from '../../../lib/waiting/semaphore.ts';
 import { unlessAborted } from '../../../lib/waiting/unless-aborted.ts';
-import { logsService, positionShape, REPLY_LINE_BYTES_MAX, REPLY_TRIPS, SEARCH_MS_MAX } from '../exchange.ts';
+import { logsService, REPLY_LINE_BYTES_MAX, REPLY_TRIPS, SEARCH_MS_MAX } from '../exchange.ts';
 import type { RingStore } from '../ring-store.ts';
 import { RING_LINES } from '../ring.ts';
 import { ownShelf } from './own-shelf.ts';
 import { ShelfSearch } from './shelf-search.ts';
-import { ringShelf } from './shelf.ts';
 
 /** After this time, a peer answers with what it has found and a cursor. */
 const PAGE_MS = 2_000;
@@ -58,10 +57,7 @@ const reachShape = z.object({
   leftOut: z.number().exactOptional(),
 });
 
-const endShape = z.union([
-  z.object({ searched: reachShape, stop: z.string().nullable() }),
-  z.object({ end: positionShape }),
-]);
+const endShape = z.object({ searched: reachShape, stop: z.string().nullable() });
 
 export type SearcherOptions = { readonly mesh: Mesh; readonly log: Logger; readonly pageMs?: number };
 
@@ -144,10 +140,7 @@ export class LogSearcher {
       const line = parseNumberedLine(row, app, peer);
       if (line === null) {
         const end = endShape.parse(row);
-        if ('searched' in end)
-          return { hits, stop: end.stop === null ? null : parseCursor(end.stop), reach: end.searched };
-        const ring = hits.map((hit) => hit.line);
-        return new ShelfSearch(ringShelf(peer, ring, 'older-agent'), query, signal).run(PAGE_MS);
+        return { hits, stop: end.stop === null ? null : parseCursor(end.stop), reach: end.searched };
       }
       if (room-- === 0) break;
       if (Array.isArray(row) && row[5] === true) hits.at(-1)?.context.push(line);

@@ -61,7 +61,7 @@ export const REQUESTS = {
   forward: z.strictObject({
     forwards: z.array(FORWARD).max(FORWARDS_MAX),
     openings: z.array(OPENING).max(FORWARDS_MAX),
-    /** Absent means none, so an older agent ends those of a newer one. */
+    /** Absent means none. */
     shortcuts: z.array(SHORTCUT).max(SHORTCUTS_MAX).optional(),
   }),
   /** Replaces the ports that answer only the host itself. */

@@ -34,12 +34,10 @@ export class RouterClient extends RouterNews implements RouterHandle {
   httpsPort: number | null;
   proxyPort: number;
   hasFailedReplacement = false;
-  isOtherVersion = false;
   readonly stopOrders: HeldOrders;
   readonly #options: OpenRouterOptions;
   readonly #log: Logger;
   readonly #closed = new AbortController();
-  #isOldRouterTold = false;
   /** Null while disconnected. */
   #socket: Socket | null = null;
   #pid: number | null = null;
@@ -108,15 +106,13 @@ export class RouterClient extends RouterNews implements RouterHandle {
       this.#options.program,
     );
     this.hasFailedReplacement = isOther;
-    this.isOtherVersion = isOther || hello.build === undefined;
-    if (this.isOtherVersion)
+    if (isOther)
       this.#log.warn(
         { pid: hello.pid },
         'router of another version keeps running until the agent is stopped with SIGTERM',
       );
     this.httpPort = hello.httpPort;
-    // Older routers do not report `httpsPort`.
-    this.httpsPort = hello.httpsPort ?? null;
+    this.httpsPort = hello.httpsPort;
     this.proxyPort = hello.proxyPort;
     this.#pid = hello.pid;
     this.#hangs.follow(hello);
@@ -126,7 +122,7 @@ export class RouterClient extends RouterNews implements RouterHandle {
       return;
     }
     this.#socket = socket;
-    this.#outbox.connect(socket, hello);
+    this.#outbox.connect(socket);
     if (processes === 1) return;
     this.#logServer ??= openLogServer(dir, this.#log, (batch) => this.#onMessage({ t: 'logs', ...batch }));
     await this.#logServer;
@@ -175,8 +171,7 @@ export class RouterClient extends RouterNews implements RouterHandle {
   #onMessage(message: Exclude<RouterMessage, { t: 'hello' | 'failed' }>): void {
     switch (message.t) {
       case 'served':
-        this.#outbox.onServed(message.n);
-        return this.#warnOfOldRouter();
+        return this.#outbox.onServed(message.n);
       case 'drained':
         return this.#outbox.onDrained(message.n);
       case 'stop-order':
@@ -187,17 +182,6 @@ export class RouterClient extends RouterNews implements RouterHandle {
       default:
         return this.tell(message);
     }
-  }
-
-  /** A current router reports its internal ports before it acknowledges a table. Older routers never report them. */
-  #warnOfOldRouter(): void {
-    const hasPorts = Object.keys(this.#outbox.table?.ports ?? {}).length > 0;
-    if (!hasPorts || this.ports !== null || this.#isOldRouterTold) return;
-    this.#isOldRouterTold = true;
-    this.#log.warn(
-      { pid: this.#pid },
-      'router is running an older version; restart it to enable internal ports',
-    );
   }
 
   #onLost(socket: Socket): void {

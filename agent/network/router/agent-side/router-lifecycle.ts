@@ -46,8 +46,8 @@ export async function connectRouter(
     ROUTER_FLAGS,
   );
   const hello = await routerGreeting(socket, handlers(socket));
-  const isOther = !spawned && hello.build !== undefined && hello.build !== program.build;
-  const isResized = hello.processes !== undefined && hello.processes !== listen.processes;
+  const isOther = !spawned && hello.build !== program.build;
+  const isResized = hello.processes !== (listen.processes ?? 1);
   if (!mayReplace || !(isOther || isResized)) return { socket, hello, spawned, isOther };
   await askForReplacement(socket, [program.main, ...args]);
   return connectRouter(dir, listen, false, handlers, program);

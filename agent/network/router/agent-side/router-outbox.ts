@@ -8,8 +8,6 @@ import { sendJson } from '../../../lib/processes/json-lines.ts';
 import { unlessAborted } from '../../../lib/waiting/unless-aborted.ts';
 import type { AgentMessage, StateMessage } from '../control/control.ts';
 import { DeltaEncoder } from '../control/deltas.ts';
-import type { Hello } from './router-greeting.ts';
-import { closeGuarded } from '../../../../src/network/routing/gate/close-guarded.ts';
 
 type Waiter = { readonly resolve: () => void; readonly reject: (error: unknown) => void };
 
@@ -19,7 +17,6 @@ export class RouterOutbox {
   #socket: Socket | null = null;
   #deltas = new DeltaEncoder();
   #isClosed = false;
-  #hasGate = true;
   #count = 0;
   /** The latest table and its sequence number. Older unsent tables are skipped. */
   #table: { readonly n: number; readonly table: RouteTable } | null = null;
@@ -32,16 +29,11 @@ export class RouterOutbox {
     this.#log = log;
   }
 
-  get table(): RouteTable | undefined {
-    return this.#table?.table;
-  }
-
-  connect(socket: Socket, hello: Hello): void {
+  connect(socket: Socket): void {
     this.#socket = socket;
-    this.#deltas = new DeltaEncoder(hello);
-    this.#hasGate = hello.hasGate === true;
+    this.#deltas = new DeltaEncoder();
     this.send({ t: 'watch', pid: process.pid });
-    if (hello.packsLogs === true) this.send({ t: 'pack-logs' });
+    this.send({ t: 'pack-logs' });
     for (const message of this.#others.values()) this.send(message);
     this.#sendTable();
     for (const [n, { dyno, isUrgent }] of this.#drains) this.send({ t: 'drain', n, dyno, isUrgent });
@@ -111,8 +103,7 @@ export class RouterOutbox {
 
   #sendTable(): void {
     if (this.#table === null || this.#socket === null) return;
-    const { n, table: wanted } = this.#table;
-    const table = this.#hasGate ? wanted : closeGuarded(wanted);
+    const { n, table } = this.#table;
     this.#isTableUnderway = true;
     this.send({ t: 'table', n, table, keys: this.#keysOf(table.members) });
   }

@@ -42,9 +42,8 @@ export type AgentMessage =
   | { readonly t: 'end-order'; readonly id: string }
   /** From now on, log lines may come as in packed-lines.ts instead of as `logs` messages. */
   | { readonly t: 'pack-logs' }
-  /** See agent-watch.ts. Older routers ignore it. */
+  /** See agent-watch.ts. */
   | { readonly t: 'watch'; readonly pid: number }
-  /** Older routers ignore `isUrgent`, and wait for streams. */
   | { readonly t: 'drain'; readonly n: number; readonly dyno: DynoId; readonly isUrgent?: boolean }
   /** See succession.ts. The router closes the connection afterwards, whether or not it was replaced. */
   | { readonly t: 'replace'; readonly node: string; readonly args: readonly string[] }
@@ -64,16 +63,9 @@ export type RouterMessage =
   | {
       readonly t: 'hello';
       readonly pid: number;
-      /** See `ROUTER_BUILD`. Absent in routers that cannot be replaced while they run. */
-      readonly build?: string;
-      /** Absent in routers that have no workers. */
-      readonly processes?: number;
-      /** See deltas.ts. */
-      readonly takesDeltas?: boolean;
-      /** The router understands `pack-logs`. */
-      readonly packsLogs?: boolean;
-      /** The router applies `RoutePolicy.gate`. */
-      readonly hasGate?: boolean;
+      /** See `ROUTER_BUILD`. */
+      readonly build: string;
+      readonly processes: number;
       readonly httpPort: number;
       readonly httpsPort: number | null;
       readonly proxyPort: number;

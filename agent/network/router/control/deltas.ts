@@ -16,15 +16,9 @@ export type DeltaMessage = {
 
 export class DeltaEncoder {
   readonly #sent = new Map<string, StateMessage>();
-  readonly #takesDeltas: boolean;
-
-  /** @param receiver the other end's greeting. Older routers omit `takesDeltas` and get whole tables. */
-  constructor(receiver: { readonly takesDeltas?: boolean } = {}) {
-    this.#takesDeltas = receiver.takesDeltas === true;
-  }
 
   encode(message: AgentMessage): AgentMessage | DeltaMessage {
-    if (!this.#takesDeltas || !isState(message)) return whole(message);
+    if (!isState(message)) return message;
     const last = this.#sent.get(message.t);
     this.#sent.set(message.t, message);
     return last === undefined

@@ -14,18 +14,14 @@ import type { Socket as UdpSocket } from 'node:dgram';
 import type { Server } from 'node:net';
 import type { AgentMessage, RouterMessage } from './control.ts';
 import { DeltaDecoder, DeltaEncoder, type DeltaMessage } from './deltas.ts';
+import { ROUTER_CAPABILITIES } from '../../../../src/previous-release.ts';
 
 export const SUCCESSOR_FLAG = '--successor';
 const TAKE_OVER_MS = 20_000;
 
 /** `number` is that of an internal port, or the key of a service. */
 export type PortListenerName = { readonly host: string; readonly number: number | string };
-export type ListenerName =
-  | 'near'
-  | 'secure'
-  | 'far'
-  /** An older router takes a port with `isForApps` for an internal port, and closes it at its next table. */
-  | (PortListenerName & { readonly isForApps?: true });
+export type ListenerName = 'near' | 'secure' | 'far' | (PortListenerName & { readonly isForApps?: true });
 export type NamedListener = readonly [ListenerName, Server];
 /** `key` is written by `writePortKey`. */
 export type PublishedName = { readonly key: string; readonly address: string };
@@ -35,14 +31,9 @@ type ToSuccessor =
   | { readonly t: 'state'; readonly message: AgentMessage }
   | { readonly t: 'listener'; readonly name: ListenerName }
   | { readonly t: 'published-socket'; readonly name: PublishedName }
-  | { readonly t: 'complete'; readonly takesDeltas?: boolean }
+  | { readonly t: 'complete' }
   | RouterMessage;
-type ToPredecessor =
-  /** With `takesPublished`, the new router inherits the sockets of published ports. */
-  | { readonly t: 'waiting'; readonly takesPublished?: boolean }
-  | { readonly t: 'serving' }
-  | AgentMessage
-  | DeltaMessage;
+type ToPredecessor = { readonly t: 'waiting' } | { readonly t: 'serving' } | AgentMessage | DeltaMessage;
 
 type Handover = {
   readonly state: () => Iterable<AgentMessage>;
@@ -73,9 +64,8 @@ export function startSuccessor(
       if (message.t === 'waiting') {
         for (const each of handover.state()) send({ t: 'state', message: each });
         for (const [name, server] of handover.listeners()) send({ t: 'listener', name }, server);
-        if (message.takesPublished === true)
-          for (const [name, socket] of handover.published()) send({ t: 'published-socket', name }, socket);
-        send({ t: 'complete', takesDeltas: true });
+        for (const [name, socket] of handover.published()) send({ t: 'published-socket', name }, socket);
+        send({ t: 'complete', ...ROUTER_CAPABILITIES });
       } else if (message.t === 'serving') {
         clearTimeout(timer);
         resolve(child);
@@ -96,7 +86,7 @@ type Heir = {
 export class Predecessor {
   readonly #drains = new Map<number, () => void>();
   #count = 0;
-  #deltas = new DeltaEncoder();
+  readonly #deltas = new DeltaEncoder();
 
   get isRunning(): boolean {
     return process.connected;
@@ -113,13 +103,11 @@ export class Predecessor {
         if (message.t === 'state') heir.onState(message.message);
         else if (message.t === 'listener') heir.onListener(message.name, server as Server);
         else if (message.t === 'published-socket') heir.onPublished(message.name, server as PublishedSocket);
-        else if (message.t === 'complete') {
-          this.#deltas = new DeltaEncoder(message);
-          resolve();
-        } else if (message.t === 'drained') this.#onDrained(message.n);
+        else if (message.t === 'complete') resolve();
+        else if (message.t === 'drained') this.#onDrained(message.n);
         else heir.onMessage(message);
       });
-      this.send({ t: 'waiting', takesPublished: true });
+      this.send({ t: 'waiting', ...ROUTER_CAPABILITIES });
     });
   }
 

@@ -231,7 +231,6 @@ export class PeerLinks {
     this.lost.follow(table);
     this.#distancesMs = table.distancesMs;
     const members = new Set(table.members);
-    // Tables from older agents have no `ports`.
     const served = [
       ...Object.values(table.apps),
       ...Object.values({ ...table.ports, ...table.services, ...table.published }),

@@ -5,7 +5,7 @@ import { unpackLines } from '../../../../src/monitoring/logs/packed-lines.ts';
 export type LogBatch = {
   readonly lines: readonly RouterLog[];
   readonly dropped: number;
-  /** `dropped` by app. Absent in routers before format 5. */
+  /** `dropped` by app. Absent for packed lines. */
   readonly lost?: readonly (readonly [app: AppId, count: number])[];
 };
 
@@ -14,7 +14,7 @@ const BATCH_LINES_MAX = 128;
 const BATCH_EVERY_MS = 50;
 
 /**
- * Holds the log lines that the agent cannot take in packed form, because it is down, slow or older. If the buffer fills,
+ * Holds the log lines that the agent cannot take in packed form, because it is down or slow. If the buffer fills,
  * the oldest lines are dropped and counted.
  */
 export class LogBuffer {

@@ -38,7 +38,6 @@ export function askForPort(
   return giveUp;
 }
 
-/** An older router treats the request as ordinary HTTP, so its response can be anything. */
 function failureOf(text: string | null): Failure {
   return text === 'refused' || text === 'timeout' || text === 'no-such-dyno' ? text : 'malformed';
 }

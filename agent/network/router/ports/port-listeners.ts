@@ -97,7 +97,7 @@ export class PortListeners {
     this.#open(host, parsePortKey(String(number)), inherited);
   }
 
-  /** Opens and closes listeners to match the table. Older agents send neither `internalHost` nor `ports`. */
+  /** Opens and closes listeners to match the table. */
   follow({ internalHost = null, ports = {}, services = {}, open }: Partial<RouteTable>): void {
     if (this.#isClosed) return;
     const keys = new Set(internalHost === null ? [] : [...Object.keys(ports), ...Object.keys(services)]);

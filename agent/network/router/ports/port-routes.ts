@@ -43,11 +43,10 @@ export class PortRoutes {
     };
   }
 
-  /** Tables from older agents have no `ports`. */
   get(key: PortKey): InternalPortRoute | undefined {
     switch (key.tag) {
       case 'internal':
-        return this.#routes.table?.ports?.[key.number];
+        return this.#routes.table?.ports[key.number];
       case 'service':
         return this.service(key);
       case 'published':

@@ -107,7 +107,6 @@ export class Stops {
     // The agent knows of its removal, and stops its dynos gently.
     if (order.volumes === 'all' && table()?.isClosed === true && !isDismissed)
       return this.#sought('all').residents.size === 0;
-    // An older agent lists no dynos.
     if (table()?.residents === undefined || this.orders.size >= ORDERS_MAX) return false;
     this.orders.set(order.id, order);
     await Promise.race([storeOrder(dir, order).catch(note), sleep(STORE_MS)]);

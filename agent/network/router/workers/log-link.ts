@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 
-/** The pause between attempts to connect. An older agent does not have this socket. */
+/** The pause between attempts to connect. */
 const RETRY_MS = 1_000;
 
 export function logSocketPath(dir: string): string {

@@ -7,6 +7,7 @@ import type { AppListenerName, AppListeners } from '../clients/app-listeners.ts'
 import { isBehind, sendBatch } from '../control/send-batch.ts';
 import { LoadMeter } from './load-meter.ts';
 import { LogLink } from './log-link.ts';
+import { ROUTER_CAPABILITIES } from '../../../../src/previous-release.ts';
 
 export const WORKER_FLAG = '--worker';
 
@@ -19,12 +20,10 @@ export type ToWorker =
   | { readonly t: 'mean-load'; readonly mean: number };
 export type FromWorker =
   | RouterMessage
-  | { readonly t: 'waiting'; readonly takesDeltas?: boolean }
+  | { readonly t: 'waiting' }
   | { readonly t: 'load'; readonly load: number }
   /** See packed-lines.ts. The primary only copies the bytes. */
-  | { readonly t: 'packed-logs'; readonly batch: Buffer }
-  /** A `logs` message as a JSON line, from an older worker. */
-  | { readonly t: 'encoded-logs'; readonly line: Buffer };
+  | { readonly t: 'packed-logs'; readonly batch: Buffer };
 
 /** Log batches are held back while the primary has this many messages left to read. */
 const UNREAD_MAX = 32;
@@ -51,7 +50,7 @@ export class PrimaryLink {
       else if (message.t !== 'listener') onMessage(deltas.decode(message));
       else if (server instanceof Server) apps.adopt(message.name, server);
     });
-    this.send({ t: 'waiting', takesDeltas: true });
+    this.send({ t: 'waiting', ...ROUTER_CAPABILITIES });
   }
 
   /** Returns false if the message was not sent. Log lines use one channel at a time, so that they stay in order. */

@@ -3,7 +3,6 @@ import type { Server } from 'node:net';
 import type { DynoId } from '../../../../src/ids.ts';
 import type { RouterCounts } from '../../../../src/monitoring/metrics/request-counts.ts';
 import type { LoadSpread } from '../../../../src/network/routing/load-spread.ts';
-import { parseJsonLine } from '../../../lib/processes/json-lines.ts';
 import type { AgentMessage, RouterMessage } from '../control/control.ts';
 import { DeltaEncoder } from '../control/deltas.ts';
 import type { RequestCounters } from '../logs/request-counters.ts';
@@ -32,7 +31,7 @@ export class Worker {
   readonly #syncs: (() => void)[] = [];
   readonly #drains = new Map<number, () => void>();
   #drainCount = 0;
-  #deltas = new DeltaEncoder();
+  readonly #deltas = new DeltaEncoder();
   #counts: RouterCounts = { run: '', apps: {} };
   /** Until then, the worker serves nothing and needs no messages. */
   #hasState = false;
@@ -104,13 +103,11 @@ export class Worker {
   }
 
   #onMessage(message: FromWorker): void {
-    if (message.t === 'waiting') this.#sendState(new DeltaEncoder(message));
+    if (message.t === 'waiting') this.#sendState();
     else if (message.t === 'load') this.#onLoad(message.load);
     else if (message.t === 'served') this.#syncs.shift()?.();
     else if (message.t === 'drained') this.#drains.get(message.n)?.();
     else if (message.t === 'packed-logs') this.#owner.onLogs(message.batch);
-    else if (message.t === 'encoded-logs')
-      this.#owner.onMessage(parseJsonLine(message.line) as RouterMessage);
     else if (message.t === 'counts') {
       this.#owner.requests.addBetween(this.#counts, message.counts);
       this.#counts = message.counts;
@@ -124,8 +121,7 @@ export class Worker {
     this.#load = null;
   }
 
-  #sendState(deltas: DeltaEncoder): void {
-    this.#deltas = deltas;
+  #sendState(): void {
     const { state, listeners } = this.#owner;
     this.#hasState = true;
     this.#send({ t: 'pack-logs' });

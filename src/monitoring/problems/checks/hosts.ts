@@ -7,7 +7,7 @@ import type { PeerStatus } from '../../../interfaces/local-peer.ts';
 import { UPGRADE_FORMAT } from '../../../ledger/upgrades/plan-upgrade.ts';
 import type { View } from '../../../ledger/view.ts';
 import { diskTrouble, FLOOR_MIB } from '../../../lib/limits/disk-need.ts';
-import { answersRoutinely, seesMajority } from '../../notifications/senders.ts';
+import { seesMajority } from '../../notifications/senders.ts';
 import { effectsOf, waitingVolumes } from '../host-effects.ts';
 import type { LimitController } from '../kinds/runtimes.ts';
 import type { Examination, Problem } from '../problem-types.ts';
@@ -143,8 +143,7 @@ export function* examinedProblems(
       if (each.id !== 'message_unsent' || !isInFacts) yield onHost(view, peer, each);
     unexamined.delete(peer);
   }
-  // Older agents may not offer the self-check.
-  for (const { peer } of unexamined.values().filter(answersRoutinely))
+  for (const { peer } of unexamined.values())
     yield problem('check_failed', { host: peerRef(view, peer).name, check: null, isLate: true });
 }
 

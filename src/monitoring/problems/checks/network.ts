@@ -3,16 +3,13 @@ import { liveApps } from '../../../api/app.ts';
 import { obstacleHint } from '../../../network/floating/obstacles.ts';
 import type { PeerStatus } from '../../../interfaces/local-peer.ts';
 import type { App } from '../../../ledger/apps/app-types.ts';
-import { FORMAT_WITH_WAYS_IN } from '../../../ledger/format.ts';
 import { portClaims } from '../../../ledger/published-ports/port-claims.ts';
 import { rangeText } from '../../../ledger/published-ports/port-range.ts';
 import { isRehearsal } from '../../../ledger/settings/standing.ts';
 import { appOfRule } from '../../../ledger/traffic/routing-rules.ts';
 import { STOPPED_REUSE } from '../../../ledger/traffic/stopped-reuse.ts';
 import type { View } from '../../../ledger/view.ts';
-import { listPorts } from '../../../ledger/web-ports/web-port-types.ts';
 import { parsePlace } from '../../../place.ts';
-import { olderHosts } from './older-agents.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
 import { perNetwork } from '../../../api/addresses/per-network.ts';
@@ -51,8 +48,7 @@ function unableHosts(all: readonly AddressResource[]): readonly Problem[] {
     (same) => {
       const [first] = same;
       if (first === undefined) return [];
-      const steps =
-        first.obstacle === 'old-agent' ? 'Run `kith upgrade PACKAGE`' : obstacleHint(first.obstacle);
+      const steps = obstacleHint(first.obstacle);
       if (steps === null) return [];
       const addresses = same.map(({ address }) => address).join(', ');
       return problem('address_host_unable', { host: first.peer.name, addresses, why: first.reason, steps });
@@ -60,12 +56,9 @@ function unableHosts(all: readonly AddressResource[]): readonly Problem[] {
   );
 }
 
-/** The differences that show in facts. Newer agents report their own closed ports, with the cause. */
+/** If the cluster has ports of its own, each host reports those that are closed there instead. */
 export function differingWebPorts(view: View, statuses: readonly PeerStatus[]): readonly Problem[] {
-  if (view.webPorts !== null)
-    return olderHosts(view, statuses, FORMAT_WITH_WAYS_IN).map((host) =>
-      problem('web_port_closed', { host, ignored: listPorts(view.webPorts) }),
-    );
+  if (view.webPorts !== null) return [];
   const known = statuses.flatMap(({ facts }) => facts ?? []);
   const usual = known.find(({ addrs }) => parsePlace(addrs.http)?.port === 80);
   const odd = known.find(({ addrs }) => parsePlace(addrs.http)?.port !== 80);

@@ -81,7 +81,7 @@ function toldUrls(
   if (chosen != null) return text.includes(new URL(chosen).hostname) ? [['app', chosen]] : [];
   if (marker.urls !== undefined)
     return Object.entries(marker.urls).filter(([, url]) => text.includes(new URL(url).hostname));
-  // Before format 13 nothing was recorded, and a program got the default URL of the service "app", or only its host.
+  // A stored marker may have no URLs. Its program got the default URL of the service "app", or only its host.
   const name = `(?:${app.name}|${marker.project})`;
   const [whole] = new RegExp(String.raw`https?://${name}\.[\w.:-]+`).exec(text) ?? [];
   const [host = ''] = new RegExp(String.raw`${name}\.localhost(?::\d+)?`).exec(text) ?? [];

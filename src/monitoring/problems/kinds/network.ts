@@ -1,11 +1,10 @@
 import { CLUSTER_ALARM, HOST_ALARM, REPAIR_MS, type AlarmRule } from '../alarm-rules.ts';
-import { olderAgentText } from './hosts.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
 import type { Remedy } from '../remedy.ts';
 
 /** Why a host does not listen on one of the cluster's ports. */
 export type PortObstacle =
-  | { readonly tag: 'off' | 'old-router' }
+  | { readonly tag: 'off' }
   | { readonly tag: 'taken'; readonly owner: string | null }
   | { readonly tag: 'failed'; readonly code: string };
 
@@ -81,16 +80,10 @@ export const NETWORK_KINDS = {
     severity: 'warning',
     alarm: HOST_ALARM,
     explainedBy: ['version_old'],
-    describe: (
-      given: Given<'host', { port: number; obstacle: PortObstacle } | { ignored: readonly number[] }>,
-    ) => ({
-      about: [given.host],
-      ...('ignored' in given
-        ? olderAgentText(given.host, `the cluster's ports ${given.ignored.join(' and ')}`)
-        : {
-            what: `"${given.host}" does not serve apps on the cluster's port ${given.port}`,
-            ...obstacleText(given.port, given.obstacle),
-          }),
+    describe: ({ host, port, obstacle }: Given<'host', { port: number; obstacle: PortObstacle }>) => ({
+      about: [host],
+      what: `"${host}" does not serve apps on the cluster's port ${port}`,
+      ...obstacleText(port, obstacle),
     }),
   },
   web_ports_differ: {
@@ -247,16 +240,11 @@ function obstacleText(port: number, obstacle: PortObstacle): Omit<Description, '
           hint: 'Run it as a service: `sudo kith service:install`',
         }
       : { why: `listening failed with ${obstacle.code}`, hint: 'Check the setting --host of its agent' };
-  return obstacle.tag === 'off'
-    ? {
-        severity: 'info',
-        why: 'its setting web-ports is off',
-        hint: 'To change that, run `sudo kith service:install --web-ports on` on that host',
-      }
-    : {
-        why: 'its router is an older version',
-        hint: 'Restart Kith on that host: `sudo systemctl restart kith`',
-      };
+  return {
+    severity: 'info',
+    why: 'its setting web-ports is off',
+    hint: 'To change that, run `sudo kith service:install --web-ports on` on that host',
+  };
 }
 
 function takenText({

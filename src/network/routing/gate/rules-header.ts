@@ -1,6 +1,6 @@
 /*
  * For an app with rules, the near router tells the far one that it has applied them, and what the app's timeouts are.
- * An older near router applies no rules and sends no such header, so the far router keeps it from guarded dynos.
+ * A near router whose table lacks the rules sends no such header, so the far router keeps it from guarded dynos.
  */
 import { valueOf, type Header } from '../http1/http-syntax.ts';
 

@@ -63,7 +63,7 @@ export function forwardRequest(head: RequestHead, forwarded: ForwardedRequest): 
 
 /**
  * Builds the request head that the far router forwards. The near router has already added the client details.
- * `X-Real-IP` is set again, because an older near router passes on the client's.
+ * `X-Real-IP` follows from `X-Forwarded-For`, so that the two cannot differ.
  */
 export function relayRequest(head: RequestHead, close: boolean): string {
   const forwardedFor = valueOf(head.headers, 'x-forwarded-for');

@@ -14,7 +14,7 @@ export type PublishedKey = {
 /** Identifies a route for traffic that is not HTTP. */
 export type PortKey = InternalKey | ServiceKey | PublishedKey;
 
-/** A key as routers of all versions exchange it. One that predates published ports takes them for unknown services. */
+/** A key as routers exchange it. */
 export function writePortKey(key: PortKey): string {
   switch (key.tag) {
     case 'internal':

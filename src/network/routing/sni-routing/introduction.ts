@@ -1,7 +1,6 @@
 /*
  * The agent brings in a visitor from an entrance on the router's ordinary port. It sends an introduction, waits for the
- * router's welcome, and then copies the visitor's bytes. An older router rejects the introduction as a bad request, so
- * it never mistakes the visitor for a local client.
+ * router's welcome, and then copies the visitor's bytes.
  */
 import { hash } from 'node:crypto';
 import type { Endpoint } from '../published/proxy-header.ts';

@@ -30,7 +30,7 @@ export class OpenSockets {
     return [...this.#sockets].flatMap(([key, { port }]) => (port === null ? [] : [[key, port] as const]));
   }
 
-  /** A successor gets these like the sockets of published ports. An older one closes them. */
+  /** A successor gets these like the sockets of published ports. */
   get sockets(): readonly (readonly [PublishedName, PublishedSocket])[] {
     const bound = [...this.#sockets].filter(([, { port }]) => port !== null);
     return bound.map(([key, { socket }]) => [{ key, address: this.#host ?? '' }, socket]);

@@ -71,7 +71,7 @@ export class PublishedPorts {
     else this.#rangeOf(route).adopt(first, address, socket);
   }
 
-  /** Opens and closes ports to match the table. Older agents send none. */
+  /** Opens and closes ports to match the table. */
   follow({ published = {}, floating = [] }: Partial<RouteTable>): void {
     if (this.#isClosed) return;
     this.#floating = floating;
