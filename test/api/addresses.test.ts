@@ -98,13 +98,12 @@ test('shows who holds an address, who could, and why the others could not', () =
     host('cellar', {}),
     host('dead', { term: 3 }, {}, 'down'),
     host('far', { obstacle: 'other-network' }),
-    host('old', undefined, { format: 6 }),
   ];
   expect(addressResource(viewWithAddress(), statuses, { address: ADDRESS, app: null })).toMatchObject({
     state: 'held',
     holder: { name: 'attic' },
     standbys: [{ name: 'cellar' }, { name: 'barn' }],
-    unable: [{ reason: 'is down' }, { obstacle: 'other-network' }, { obstacle: 'old-agent' }],
+    unable: [{ reason: 'is down' }, { obstacle: 'other-network' }],
   });
 });
 

@@ -36,18 +36,14 @@ test('counts only dynos that have a port as up', async () => {
   expect(await api.call('GET', AT)).toMatchObject({ body: [{ dynos: { up: 1 } }] });
 });
 
-test("a published port does not count an older agent's dynos, and doctor says how to move them", async () => {
+test('a published port counts its dynos', async () => {
   await using api = await startApi();
   const app = await api.deployedApp();
   const at = '/kith/apps/blog/published-ports';
   await api.call('POST', at, { type: 'db', protocol: 'tcp', port: 2222, inside: 22 });
   const dynos = [dynoFact(wantedSlot(`${app}/db.1`))];
-  api.localPeer.announce({ dynos, format: 7 });
+  api.localPeer.announce({ dynos });
   expect(await api.call('GET', at)).toMatchObject({ body: [{ dynos: { up: 1 } }] });
-  api.localPeer.statuses.length = 0;
-  api.localPeer.announce({ dynos, format: 6 });
-  expect(await api.call('GET', at)).toMatchObject({ body: [{ dynos: { up: 0 } }] });
-  expect(JSON.stringify((await api.call('GET', '/kith/doctor')).body)).toContain('kith peers:drain');
 });
 
 test('changing only whom a published port admits keeps where it leads', async () => {

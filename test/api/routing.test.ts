@@ -101,7 +101,6 @@ test('a path or login through another app needs the right to operate it, and end
   const rules = { 'path:example.com/blog': 'blog', 'forward-auth': 'blog/verify' };
   const ended = { 'forward-auth': '(gone)/verify' };
   expect((await set(bob, 'shop', rules)).status).toBe(403);
-  await api.call('PATCH', '/kith/cluster', { safeguards: { 'end-links': true } });
   await api.call('POST', '/apps/blog/collaborators', { user: BOB });
   expect((await set(bob, 'shop', rules)).status).toBe(200);
   await set(admin, 'blog', { 'from:shop': null });
@@ -127,17 +126,6 @@ test("a path follows its app's rename, and goes with its domain", async () => {
   expect(await problems(api)).toContain('that path answers 404');
 });
 
-test('refuses rules and private names while an agent is older, but still removes rules', async () => {
-  await using api = await startApi();
-  const { admin } = await stage(api);
-  await set(admin, 'blog', { allow: 'home' });
-  api.localPeer.announce({ format: 6 });
-  expect(await problems(api)).toContain('ignores routing rules');
-  expect((await set(admin, 'blog', { idle: '1h' })).status).toBe(409);
-  expect((await admin('PATCH', '/kith/cluster', { safeguards: { 'private-names': true } })).status).toBe(409);
-  expect((await set(admin, 'blog', { allow: null })).status).toBe(200);
-});
-
 test('deny+ keeps the other entries and rules, and deny warns of those that it drops', async () => {
   await using api = await startApi();
   const { admin } = await stage(api);
@@ -150,17 +138,7 @@ test('deny+ keeps the other entries and rules, and deny warns of those that it d
   ]);
 });
 
-test('deny waits until every agent applies it', async () => {
-  await using api = await startApi();
-  const { admin } = await stage(api);
-  await set(admin, 'blog', { deny: '203.0.113.7' });
-  api.localPeer.announce({ format: 22 });
-  expect(await problems(api)).toContain('ignores the rule deny');
-  expect((await set(admin, 'blog', { 'deny+': '203.0.113.8' })).status).toBe(409);
-  expect((await set(admin, 'blog', { deny: null })).status).toBe(200);
-});
-
-test('takes rules for web ports only if they are valid and every agent applies them', async () => {
+test('takes rules for web ports only if they are valid', async () => {
   await using api = await startApi();
   const { admin } = await stage(api);
   const rules = {
@@ -179,8 +157,6 @@ test('takes rules for web ports only if they are valid and every agent applies t
     'allow:81': 'all',
   }))
     expect((await set(admin, 'blog', { [key]: value })).status).toBe(422);
-  api.localPeer.announce({ format: 9 });
-  expect((await set(admin, 'blog', rules)).status).toBe(409);
 });
 
 test('the current slug decides the default of buffering', async () => {
@@ -194,24 +170,22 @@ test('the current slug decides the default of buffering', async () => {
   ]);
 });
 
-test('a new app compresses without having a rule, and may stop in any cluster', async () => {
+test('every app compresses until a rule turns that off', async () => {
   await using api = await startApi();
   const { admin } = await stage(api);
-  api.localPeer.announce({ format: 6 });
   const blog = (): App => mustFindApp(api.localPeer.view(), 'blog');
   const shown = routingResource(api.localPeer.view(), blog(), null);
   expect([shown.rules, shown.compression_default, compresses(blog())]).toEqual([{}, 'on', true]);
   expect((await set(admin, 'blog', { compression: 'gzip' })).status).toBe(422);
   expect((await set(admin, 'blog', { compression: 'off' })).status).toBe(200);
   expect(compresses(blog())).toBe(false);
-  expect(compresses(appWith([], {}))).toBe(false);
+  expect(compresses(appWith([], {}))).toBe(true);
 });
 
-test('rules for headers wait for format 16, and refuse what would break a response', async () => {
+test('rules for headers refuse what would break a response', async () => {
   await using api = await startApi();
   const { admin } = await stage(api);
   const rules = { 'header:X-Frame-Options': ' DENY', 'remove-headers': 'Server, ETag' };
-  api.localPeer.announce({ format: 16 });
   expect((await set(admin, 'blog', rules)).status).toBe(200);
   for (const refused of [
     { 'header:X-A': 'a\r\nSet-Cookie: b' },
@@ -230,8 +204,6 @@ test('rules for headers wait for format 16, and refuse what would break a respon
     'header:x-frame-options': 'DENY',
     'remove-headers': 'server,etag',
   });
-  api.localPeer.announce({ format: 15 });
-  expect((await set(admin, 'blog', rules)).status).toBe(409);
 });
 
 test('routing:unset says when it opens an app or finds no rule, and still succeeds', async () => {

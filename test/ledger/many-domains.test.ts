@@ -58,7 +58,7 @@ test('a change among 10,000 domains copies under 100, and reaches a router as on
       .filter((each) => !shared.has(each))
       .map(({ size }) => size < 100),
   ).toEqual([true]);
-  const [encoder, decoder] = [new DeltaEncoder({ takesDeltas: true }), new DeltaDecoder()];
+  const [encoder, decoder] = [new DeltaEncoder(), new DeltaDecoder()];
   const send = (map: typeof before): readonly [number, AppId | null, AppId | null] => {
     const text = JSON.stringify(
       encoder.encode({ t: 'table', table: { hosts: toHosts(map) } } as AgentMessage),

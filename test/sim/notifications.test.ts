@@ -355,13 +355,6 @@ test('tells of a reboot of all hosts once, if the PC boots last', () => {
   expect(phone.events).toEqual(['host.down', 'host.up']);
 });
 
-test("an older cluster's webhook hears of an app that waits for its takeover", () => {
-  const { stage, phone, pc } = house();
-  phone.separate.add('phone');
-  outage(stage, pc, 2 * MINUTE, 1.5 * MINUTE);
-  expect(phone.events.toSorted()).toEqual(['app.down', 'app.up', 'host.down', 'host.up']);
-});
-
 test('one host sends the heartbeat, down to the last one', () => {
   const stage = new Stage(3, 1);
   stage.do(stage.peer(0), {
@@ -384,18 +377,16 @@ test('one host sends the heartbeat, down to the last one', () => {
   }
 });
 
-test('a rehearsal, a former member and an older agent send no heartbeat', () => {
+test('a rehearsal and a former member send no heartbeat', () => {
   const stage = new Stage(1, 1);
   stage.run(MINUTE / 2);
   const { peer, state } = stage.peer(0);
   const [{ view }, statuses] = [state.fold, peerStatusesIn(state)];
-  const older = statuses.map((each) => ({ ...each, facts: each.facts && { ...each.facts, format: 21 } }));
   expect([
     sendsHeartbeats(view, statuses, peer),
     sendsHeartbeats({ ...view, standing: 'rehearsal' }, statuses, peer),
     sendsHeartbeats({ ...view, members: new Map() }, statuses, peer),
-    sendsHeartbeats(view, older, peer),
-  ]).toEqual([true, false, false, false]);
+  ]).toEqual([true, false, false]);
 });
 
 test('a failing heartbeat tries three hosts, and the others next time', () => {

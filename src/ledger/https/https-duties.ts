@@ -8,7 +8,7 @@ export function wildcardDuties({ acme, https: { domain, hook } }: View): readonl
   if (acme === null || domain === null || !domain.isOn || domain.authority !== null) return [];
   const dns = hookFor(hook, domain.name);
   if (dns === null) return [];
-  return [{ kind: 'wildcard', key: `wildcard/${domain.by}/${acme.by}/${dns.by}`, format: 4 }];
+  return [{ kind: 'wildcard', key: `wildcard/${domain.by}/${acme.by}/${dns.by}` }];
 }
 
 /** Why the last order failed, unless the settings have changed since. */

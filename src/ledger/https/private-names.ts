@@ -15,7 +15,7 @@ export function publicDomain({ https }: Pick<View, 'https'>): string | null {
 }
 
 /**
- * The suffixes whose `APP.SUFFIX` names the safeguard `private-names` keeps inside the home network. A cluster domain is
+ * The suffixes whose `APP.SUFFIX` names the setting `private-names` keeps inside the home network. A cluster domain is
  * private unless it has a public certificate.
  * @param hostDomain the setting `--domain` of one host
  */

@@ -17,7 +17,6 @@ import {
   afterRecords,
   draftsOf,
   dueIncidents,
-  incidentRecorder,
   NO_INCIDENTS,
   stepIncidents,
 } from '../../../src/monitoring/notifications/step-incidents.ts';
@@ -237,15 +236,6 @@ test.each([
   ]);
   const alarms = incidentAlarms(sight, alarmsIn(sight, null));
   expect(alarms.find(({ subject }) => subject === `space/${peer}/data`)?.state ?? 'gone').toBe(state);
-});
-
-test('nobody records incidents beside an older agent', () => {
-  const hosts = (...formats: number[]) =>
-    formats.map(
-      (format, at) => ({ peer: `p${at}`, verdict: 'alive', facts: { format } }) as unknown as PeerStatus,
-    );
-  expect(incidentRecorder(hosts(22, 21))).toBeUndefined();
-  expect(incidentRecorder(hosts(22, 22))).toBeDefined();
 });
 
 test('a crash loop and its outage are one row, and two events for scripts', () => {

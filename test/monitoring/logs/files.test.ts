@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { zstdDecompressSync } from 'node:zlib';
 import pino from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
-import { serveLogs } from '../../../agent/monitoring/logs/exchange.ts';
 import { openLogs, type LogsOptions } from '../../../agent/monitoring/logs/logs.ts';
 import type { AppId } from '../../../src/ids.ts';
 import { logBudgetBytes } from '../../../src/monitoring/logs/budget.ts';
@@ -106,24 +105,12 @@ test("finds a traceback across another peer's segments, after a flood and a rest
   await expect(a.search({ cursor: 'x' })).rejects.toMatchObject({ code: 'bad_request' });
 });
 
-test("searches an older agent's ring, and names a peer that does not answer", async () => {
+test('a search names a peer that does not answer', async () => {
   const network = new MemoryNetwork();
   const host = await openHost({ mesh: network.add('a') });
-  const old = network.add('old');
   network.add('mute');
-  const lines = ['hit', 'miss'].map((text, seq) => ({
-    app,
-    peer: old.self,
-    seq,
-    timeUs: 5,
-    source: 'app' as const,
-    process: 'web.1',
-    text,
-  }));
-  serveLogs(old, async () => ({ lines, position: { boot: 1, seq: 1 } }));
   expect(await host.search({ grep: 'hit' })).toMatchObject({
-    lines: [{ text: 'hit' }],
-    seen: [{ peer: 'a' }, { peer: 'old', sinceUs: 5, cutBy: 'older-agent' }],
+    seen: [{ peer: 'a' }],
     missing: ['mute'],
   });
 });

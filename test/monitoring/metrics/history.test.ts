@@ -20,7 +20,7 @@ import {
 } from '../../../src/monitoring/metrics/request-counts.ts';
 import { appSeries, hostSeries } from '../../../src/monitoring/metrics/series.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
-import { parseOlderHistory, weekOfDay } from '../../../src/monitoring/metrics/older-history.ts';
+import { parseOlderHistory } from '../../../src/monitoring/metrics/older-history.ts';
 import type { MetricsRange, Series } from '../../../src/monitoring/metrics/series-types.ts';
 import { axisTicks, MIB, MS } from '../../../dashboard/lib/units.ts';
 
@@ -122,16 +122,6 @@ test("counts each request in an older agent's file once", () => {
   });
   const ranges = ['10m', '1h', '24h', '7d'] as const;
   expect(ranges.map((range) => seriesOf(history, range).totals?.requests)).toEqual([1, 2, 112, 112]);
-});
-
-test("shows an older peer's day at the end of the week", () => {
-  const week = weekOfDay(
-    Array.from({ length: 144 }, () => sample(1, 200, 1)),
-    ['blog'],
-  );
-  expect(week.map((each) => each?.seconds)).toEqual(
-    Array.from({ length: 168 }, (_, hour) => (hour < 144 ? undefined : 60)),
-  );
 });
 
 test('keeps a history that was saved before the clock was set', () => {

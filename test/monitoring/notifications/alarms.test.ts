@@ -14,9 +14,18 @@ import { KINDS, problem } from '../../../src/monitoring/problems/problem.ts';
 import { EXAMPLES } from '../problems/examples.ts';
 import { sightOf } from '../problems/sights.ts';
 
-/** A problem as an agent below format 13 reports it. */
-function older(id: string, message: string, more: Partial<Problem> = {}): Problem {
-  return { id, message, severity: 'warning', hint: 'Fix it', ...more };
+function reported(id: string, message: string, more: Partial<Problem> = {}): Problem {
+  const [what = '', ...causes] = message.split(': ');
+  return {
+    id,
+    message,
+    what,
+    why: causes.join(': '),
+    about: id,
+    severity: 'warning',
+    hint: 'Fix it',
+    ...more,
+  };
 }
 
 /** Returns a function that lets minutes pass, and gives the messages of that time. */
@@ -52,7 +61,9 @@ function channelOverTime() {
 
 test('reports a lasting problem once although its cause changes, and then its end', () => {
   const pass = channelOverTime();
-  const failing = (cause: string) => [older('certificate_not_ordered', `No certificate for "a": ${cause}`)];
+  const failing = (cause: string) => [
+    reported('certificate_not_ordered', `No certificate for "a": ${cause}`),
+  ];
   expect([...pass(1, failing('Busy')), ...pass(1, [])]).toEqual([]);
   expect(pass(3, failing('Refused'))).toMatchObject([
     { event: 'certificate.failed', title: 'No certificate for "a"', text: 'Refused. Fix it' },
@@ -63,7 +74,7 @@ test('reports a lasting problem once although its cause changes, and then its en
 
 test('keeps an alarm open while its host is silent, or the sender has no diagnosis', () => {
   const pass = channelOverTime();
-  expect(pass(3, [older('runtime_down', 'No Docker', { host: 'ash' as PeerId })])).toHaveLength(1);
+  expect(pass(3, [reported('runtime_down', 'No Docker', { host: 'ash' as PeerId })])).toHaveLength(1);
   expect([...pass(9, null), ...pass(9, [], { silent: ['ash'] })]).toEqual([]);
   expect(pass(1, [], { silent: ['birch'] })).toMatchObject([{ event: 'host.healthy' }]);
 });
@@ -77,7 +88,7 @@ test('reports each failed release once, and promptly the one that goes live', ()
     return pass(failure === null ? 1 : 20, problems, { app }).map(({ title }) => title);
   };
   const crashing = [
-    older('dyno_crashing', 'web.1 crashes', { about: 'app-1/web', involves: { hosts: [], app: 'blog' } }),
+    reported('dyno_crashing', 'web.1 crashes', { about: 'app-1/web', involves: { hosts: [], app: 'blog' } }),
   ];
   expect(titles('v2', 'failed')).toEqual(['Release v2 of "blog" failed']);
   expect(titles('v3', 'pending')).toEqual([]);
@@ -94,9 +105,9 @@ test('reports each failed release once, and promptly the one that goes live', ()
 test('sends nothing for advice, and no end for a single event', () => {
   const pass = channelOverTime();
   const problems = [
-    older('no_sandbox', 'a'),
-    older('published_port_taken', 'b', { severity: 'info' }),
-    older('upgrade_failed', 'c'),
+    reported('no_sandbox', 'a'),
+    reported('published_port_taken', 'b', { severity: 'info' }),
+    reported('upgrade_failed', 'c'),
   ];
   expect([...pass(60, problems), ...pass(60, [])]).toMatchObject([{ event: 'upgrade.failed' }]);
 });
@@ -142,7 +153,7 @@ describe('errors whose cause was told', () => {
 
 test('hides the secrets in URLs, and keeps the hint after a long cause', () => {
   const [sent] = channelOverTime()(1, [
-    older('work_failing', `Failed: https://me:hunter2@a.example ${'x'.repeat(900)}`),
+    reported('work_failing', `Failed: https://me:hunter2@a.example ${'x'.repeat(900)}`),
   ]);
   expect(sent?.text).toMatch(/Fix it$/);
   expect(sent?.text).not.toContain('hunter2');
@@ -153,7 +164,7 @@ test("keeps an alarm open through its host's upgrade, and through a change of wo
   const host = 'ash' as PeerId;
   const today = { ...problem('store_damaged', { host }), host };
   expect(
-    pass(3, [older('store_damaged', 'The ledger on the disk of "ash" has lost changes', { host })]),
+    pass(3, [reported('store_damaged', 'The ledger on the disk of "ash" has lost changes', { host })]),
   ).toHaveLength(1);
   expect(pass(60, [today])).toEqual([]);
   expect(pass(60, [{ ...today, what: 'Other "words"', message: 'Other "words"' }])).toEqual([]);

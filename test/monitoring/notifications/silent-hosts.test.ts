@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { Courier } from '../../../agent/monitoring/notifications/courier.ts';
 import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
 import { bad, good, type Alarm } from '../../../src/monitoring/notifications/alarm.ts';
 import {
@@ -8,7 +7,7 @@ import {
   stepNotifier,
 } from '../../../src/monitoring/notifications/step-notifier.ts';
 import { DOWN_MS, EXPECTED_MS, URGENT_MS } from '../../../src/monitoring/problems/alarm-rules.ts';
-import { A, twoMeshes } from '../../data/volumes/volume-stage.ts';
+import { A } from '../../data/volumes/volume-stage.ts';
 import { FORMAT } from '../../../src/ledger/format.ts';
 import { peerFacts } from '../../dynos/placement/builders.ts';
 
@@ -23,10 +22,10 @@ const APP_UP = good('app/1', 'app.up', 'Up');
 /** Returns a function that lets time pass, and gives the events that each channel got meanwhile. */
 function notifier() {
   const channels = new Map(
-    ['phone', 'program'].map((id) => [id, { id, url: Uint8Array.of(1), past: [], told: new Map() }]),
+    ['phone'].map((id) => [id, { id, url: Uint8Array.of(1), past: [], told: new Map() }]),
   );
   const statuses: PeerStatus[] = [{ peer: A, verdict: 'alive', facts: peerFacts(A, { format: FORMAT }) }];
-  const sight = { self: A, statuses, channels, separate: new Set(['program']) };
+  const sight = { self: A, statuses, channels };
   let [state, now] = [NEW_NOTIFIER, 0];
   return (seconds: number, ...alarms: Alarm[]) => {
     const events: Record<string, string[]> = {};
@@ -42,7 +41,7 @@ function notifier() {
   };
 }
 
-test('a program gets each event after its own hold, while a phone gets one message', () => {
+test('a channel gets one message for silent hosts and all their effects', () => {
   const pass = notifier();
   const failover: Alarm = {
     subject: 'promotion/1',
@@ -52,10 +51,9 @@ test('a program gets each event after its own hold, while a phone gets one messa
   };
   expect(pass(50, ...HOSTS, APP_DOWN, failover)).toEqual({
     phone: ['host.down'],
-    program: ['database.failover'],
   });
-  expect(pass(1_200, ...HOSTS, APP_DOWN)).toEqual({ program: ['host.down', 'host.down', 'app.down'] });
-  expect(pass(50, ...HOSTS, APP_UP)).toEqual({ program: ['app.up'] });
+  expect(pass(1_200, ...HOSTS, APP_DOWN)).toEqual({});
+  expect(pass(50, ...HOSTS, APP_UP)).toEqual({});
 });
 
 test.each([
@@ -66,17 +64,4 @@ test.each([
   pass(60, ...HOSTS, before);
   expect(pass(600, ...HOSTS, APP_DOWN)['phone']).toBeUndefined();
   expect(pass(400, ...HOSTS, APP_DOWN)['phone']).toEqual(['app.down']);
-});
-
-test('only plain webhooks get separate events, and only without the safeguard', () => {
-  const urls = ['https://example.com/', 'https://hooks.slack.com/services/a', 'ntfy://example.com/topic'];
-  const view = {
-    safeguards: new Set<string>(),
-    channels: new Map(urls.map((url) => [url, { id: url, url }])),
-  };
-  const localPeer = { view: () => view, open: (_scope: string, _key: string, url: string) => url };
-  const courier = new Courier({ localPeer: localPeer as never, mesh: twoMeshes()[0] });
-  expect([...courier.separateChannels()]).toEqual([urls[0]]);
-  view.safeguards.add('merge-events');
-  expect([...courier.separateChannels()]).toEqual([]);
 });

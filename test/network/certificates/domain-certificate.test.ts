@@ -60,7 +60,7 @@ test('a public wildcard is due at once, again before it expires, and after a rot
   expect(() => peer.run(enable(null))).toThrow('no DNS hook');
   peer.run({ type: 'acme.dns', hook: { zones: ['home.lan'], url: null, waitSeconds: 0 } });
   peer.run(enable(null));
-  expect(wildcardDuties(peer.view)).toMatchObject([{ format: 4 }]);
+  expect(wildcardDuties(peer.view)).toHaveLength(1);
   expect(wildcardDueAt(peer.view)).toBe(0);
   const ask = peer.view.https.domain?.by ?? expect.unreachable();
   peer.run({ type: 'https.issue', wildcard: { name: 'home.lan', ask, pair: pair('leaf') } });

@@ -97,7 +97,6 @@ async function endHelper(signal: NodeJS.Signals): Promise<void> {
   await once(helperProcess, 'exit');
 }
 
-/** As an older agent asks, too. */
 const withdraw = () => helper.ask('forward', { forwards: [], openings: [] });
 
 beforeAll(async () => {

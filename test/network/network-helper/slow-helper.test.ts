@@ -100,12 +100,12 @@ test('a new dyno waits until the helper has ended the shortcut to a former one',
   expect(order).toEqual(['gave up', 'withdrawn']);
 });
 
-test('an older helper gets the request again without shortcuts, and holds up no dyno', async () => {
+test('a helper that knows no shortcuts holds up no dyno', async () => {
   const { keeper, asked } = await keeperWith(async (body) => {
     if ('shortcuts' in body) throw new HelperError('old-helper', 'Unrecognized key');
     return null;
   });
-  expect(asked.map((body) => 'shortcuts' in body)).toEqual([true, false]);
+  expect(asked.map((body) => 'shortcuts' in body)).toEqual([true]);
   keeper.follow({} as RouteTable, []);
   await keeper.withdrawn(new AbortController().signal);
   expect(keeper.problem).toBeNull();

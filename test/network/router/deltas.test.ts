@@ -40,15 +40,10 @@ function manyApps(port: number): AgentMessage {
 }
 
 test('sends only the app that changed', () => {
-  const [encoder, decoder] = [new DeltaEncoder({ takesDeltas: true }), new DeltaDecoder()];
+  const [encoder, decoder] = [new DeltaEncoder(), new DeltaDecoder()];
   decoder.decode(overWire(encoder.encode(manyApps(1))));
   const next = manyApps(2);
   const sent = overWire(encoder.encode(next));
   expect(JSON.stringify(sent)).not.toContain('other-');
   expect(decoder.decode(sent)).toEqual(next);
-});
-
-test('sends whole tables to an older router', () => {
-  const encoder = new DeltaEncoder({});
-  expect([1, 2].map((port) => encoder.encode(manyApps(port)).t)).toEqual(['table', 'table']);
 });

@@ -195,23 +195,6 @@ test('reports a port that cannot be bound, and retries', async () => {
   await eventually(() => reports.at(-1) === JSON.stringify({ listening: [NUMBER], failed: [] }));
 });
 
-test('closes all ports when an older agent sends a table without ports', async () => {
-  await using dyno = await httpDyno((_request, response) => response.end('here'));
-  await using router = await startRouter();
-  const host = ownHost();
-  await listenAt(router, portTable(host, routePort([])));
-  const { internalHost: _host, ports: _ports, ...old } = tableOf(routeApp([target({ port: dyno.port })]));
-  await router.handle.setTable(old as ReturnType<typeof tableOf>);
-  await eventually(
-    async () =>
-      await dial(host).then(
-        () => false,
-        () => true,
-      ),
-  );
-  expect((await send(router.handle.httpPort)).body).toBe('here');
-});
-
 test('reports its listening ports to a restarted agent', async () => {
   await using router = await startRouter();
   await listenAt(router, portTable(ownHost(), routePort([])));

@@ -5,7 +5,6 @@ import { Passwords } from '../../../agent/network/router/gate/passwords.ts';
 import { providerNetwork } from '../../../agent/network/router/gate/provider-network.ts';
 import { headersOf } from '../../../agent/network/router/gate/verdict.ts';
 import { routingRules } from '../../../src/ledger/traffic/routing-rules.ts';
-import { closeGuarded } from '../../../src/network/routing/gate/close-guarded.ts';
 import { isBelow } from '../../../src/network/routing/gate/paths.ts';
 import { APP, routeApp, tableOf } from '../router/helpers/test-router.ts';
 
@@ -129,22 +128,4 @@ test('a client that guesses passwords must wait, and other clients need not', as
   expect(passwords.check(right, hash, 'eve', 0)).toBe('too-many');
   expect(passwords.check(right, hash, 'ada', 0)).toBe('right');
   expect(passwords.check(right, hash, 'eve', 3_000)).toBe('right');
-});
-
-test('a router that would ignore access rules gets the app in maintenance', () => {
-  const closes = (key: string, value: string): boolean | undefined => {
-    const policy = {
-      canaryPercent: 0,
-      hasAffinity: false,
-      redirect: null,
-      hsts: null,
-      ...routingRules(new Map([[key, value]])),
-    };
-    return closeGuarded(tableOf(routeApp([], { policy }))).apps[APP]?.maintenance;
-  };
-  expect([closes('allow', 'home'), closes('basic-auth:ada', 'x'), closes('idle', '5')]).toEqual([
-    true,
-    true,
-    false,
-  ]);
 });

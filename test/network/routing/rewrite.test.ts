@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest';
 import { RequestHeadParser, ResponseHeadParser } from '../../../src/network/routing/http1/head-parser.ts';
-import { routerLogLine, type RequestRecord } from '../../../src/network/routing/log-line.ts';
+import {
+  isBrokenResponse,
+  parseRouterLogLine,
+  routerLogLine,
+  type RequestRecord,
+} from '../../../src/network/routing/log-line.ts';
 import type { RequestHead } from '../../../src/network/routing/http1/request-head.ts';
 import type { ResponseHead } from '../../../src/network/routing/http1/response-head.ts';
 import {
@@ -58,9 +63,9 @@ test('replaces every spelling of X-Real-IP, even if Connection lists it', () => 
     expect(realLines(forwardRequest(request(lines), CLIENT))).toEqual(['X-Real-IP: 1.2.3.4']);
 });
 
-test('the far router sets X-Real-IP once, also if an older near router passed on forged ones', () => {
-  const older = request(`${FORGED}X-Forwarded-For: 6.6.6.6, 2001:db8::1\r\n`);
-  expect(realLines(relayRequest(older, false))).toEqual(['X-Real-IP: 2001:db8::1']);
+test('the far router sets X-Real-IP once, also if the near router passed on forged ones', () => {
+  const forged = request(`${FORGED}X-Forwarded-For: 6.6.6.6, 2001:db8::1\r\n`);
+  expect(realLines(relayRequest(forged, false))).toEqual(['X-Real-IP: 2001:db8::1']);
   const current = forwardRequest(request(FORGED), CLIENT).replace(/^.*\r\n.*\r\n|\r\n$/g, '');
   expect(realLines(relayRequest(request(current), false))).toEqual(['X-Real-IP: 1.2.3.4']);
 });
@@ -144,4 +149,34 @@ test.for([
   ],
 ] as const)('formats a log line as Heroku does: %o', ([fields, line]) => {
   expect(routerLogLine({ ...SERVED, ...fields })).toBe(line);
+});
+
+test.for([
+  {},
+  { code: 'H14', dyno: null, connectMs: null, serviceMs: null, status: 503, bytes: null },
+  { code: 'H26', status: 400, protocol: 'http', tlsVersion: null },
+  { code: 'H27', status: 499, wasUploading: true, queuedMs: 40, serviceMs: 0, bytes: 0 },
+  { path: '/ status=500 queued=9ms', fwd: '6.6.6.6, uploading=true rule=', host: '' },
+] as const)('reads back the log line that it has written: %o', (fields) => {
+  const record: RequestRecord = { ...SERVED, connectMs: 1, ...fields };
+  const { protocol: _protocol, tlsVersion: _version, ...kept } = record;
+  const expected = { wasUploading: false, queuedMs: 0, ...kept, isByRule: false };
+  const line = routerLogLine(record);
+  expect(parseRouterLogLine(line)).toEqual(expected);
+  expect(parseRouterLogLine(`${line} rule="deny queued=7ms"`)).toEqual({ ...expected, isByRule: true });
+});
+
+test('reads no request from the other lines of the router', () => {
+  expect(parseRouterLogLine('Error L10 (output buffer overflow): 3 messages dropped')).toBeNull();
+});
+
+test.for([
+  ['H13', 5_000, true],
+  ['H17', 5_000, true],
+  ['H25', 5_000, true],
+  ['H18', 20, true],
+  ['H18', 5_000, false],
+  ['H27', 20, false],
+] as const)('%s after %d ms counts as a broken response: %s', ([code, serviceMs, isBroken]) => {
+  expect(isBrokenResponse(parseRouterLogLine(routerLogLine({ ...SERVED, code, serviceMs }))!)).toBe(isBroken);
 });

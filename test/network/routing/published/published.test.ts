@@ -89,7 +89,7 @@ test('an inside port that is also published is a loop', () => {
   expect(claims.filter((claim) => isLoop(claim, claims)).map(({ port }) => port.first)).toEqual([20, 40]);
 });
 
-test('keys of internal ports and services keep the text that older routers send', () => {
+test('keys of internal ports and services keep the text that routers exchange', () => {
   const texts = ['61234', 'app-id/db/5432', '53/udp'];
   expect(texts.map((text) => parsePortKey(text).tag)).toEqual(['internal', 'service', 'published']);
   expect(texts.map((text) => writePortKey(parsePortKey(text)))).toEqual(texts);
