@@ -5,8 +5,39 @@
 import type { Bid } from './dynos/leases/lease.ts';
 import type { Mount } from './dynos/leases/volume-lease.ts';
 import type { VolumeId } from './ids.ts';
+import { FORMAT_WITH_SAFE_DEFAULTS } from './ledger/format.ts';
 
 // Joins, upgrades and links
+
+/** Without it, 0.24.0 sends a joiner the whole ledger in one response, or refuses it. */
+export const STREAMED_JOIN = { canStream: true } as const;
+
+type Announced = { readonly name: string; readonly format?: number };
+type Member = { readonly facts: Announced | null; readonly remembered?: Announced };
+
+/** Whether the member was last known to run 0.24.0. */
+export function runsPreviousRelease({ facts, remembered }: Member): boolean {
+  return ((facts ?? remembered)?.format ?? Infinity) < FORMAT_WITH_SAFE_DEFAULTS;
+}
+
+/**
+ * Names a member with 0.24.0, which lends no volumes to one-off dynos and makes none from an image's `VOLUME`. Both
+ * protect data and survive a downgrade, so they wait for that member, but not for the cluster's format.
+ */
+export function hostOfPreviousRelease(members: readonly Member[]): string | undefined {
+  const found = members.find(runsPreviousRelease);
+  return (found?.facts ?? found?.remembered)?.name;
+}
+
+/** The API of 0.24.0 names no format. It ignores `allow`, and opens the port to everyone. */
+export function ignoresPortLimits(cluster: { readonly format?: number }): boolean {
+  return cluster.format === undefined;
+}
+
+/** 0.24.0 cannot load a bundle that builds on an annotated tag, which its own releases may name. */
+export function canBeBundleBase(gitType: string | null): boolean {
+  return gitType === 'commit';
+}
 
 // Cluster settings
 

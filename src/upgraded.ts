@@ -33,11 +33,11 @@ export function mustHaveUpgraded(members: readonly Member[], format: number, fea
 
 /**
  * Refuses a feature that is newer than the cluster's format.
- * @param feature completes "Cannot use …"
+ * @param action completes "Cannot …"
  */
-export function mustHaveFormat(view: Pick<View, 'format'>, format: number, feature: string): void {
+export function mustHaveFormat(view: Pick<View, 'format'>, format: number, action: string): void {
   if (view.format >= format) return;
-  throw new PlatformError('conflict', `Cannot use ${feature} until the upgrade of Kith is finished`, {
+  throw new PlatformError('conflict', `Cannot ${action} until the upgrade of Kith is finished`, {
     hint: FINISH_HINT,
   });
 }

@@ -298,12 +298,7 @@ export class AgentPeer implements LocalPeer {
     await this.command(command, BY_KITH);
   }
 
-  async invite(
-    context: CommandContext,
-    ttlMs: number,
-    allowsOlder: boolean = false,
-    pass: OpId | null = null,
-  ): Promise<string> {
+  async invite(context: CommandContext, ttlMs: number, pass: OpId | null = null): Promise<string> {
     const secret = randomBytes(18).toString('base64url');
     const invite = randomUUID();
     const expiresAt = Date.now() + ttlMs;
@@ -313,7 +308,6 @@ export class AgentPeer implements LocalPeer {
         invite,
         secretHash: hashSecret(secret),
         expiresAt,
-        allowsOlder,
         by: { user: context.user, pass },
       },
       context,

@@ -5,10 +5,6 @@ import { parseDuration } from '../../src/lib/text/duration.ts';
 export default defineCommand({
   flags: {
     ttl: { value: 'TIME', summary: 'how long the invite is valid: 30m, 12h, 2d (default: 1h)' },
-    'allow-older': {
-      kind: 'boolean',
-      summary: 'admit an agent that may ignore features in use, such as access rules',
-    },
   },
   details:
     'Each invite admits one host and can be used once. The new host needs only this token to join. To revoke an invite, find it with `kith tokens --all`, and run `kith tokens:revoke ID`.',
@@ -16,10 +12,7 @@ export default defineCommand({
     const seconds = parseDuration(flags.ttl ?? '1h');
     if (seconds === null || seconds === 0)
       throw new UsageError(`Invalid duration "${flags.ttl}"`, 'Examples: 30m, 12h or 2d');
-    const invite = await api.post('/kith/invites', {
-      ttl_seconds: seconds,
-      ...(flags['allow-older'] && { allow_older: true }),
-    });
+    const invite = await api.post('/kith/invites', { ttl_seconds: seconds });
     if (screen.isJson) return screen.json(invite);
     screen.line(invite.token);
     screen.note(

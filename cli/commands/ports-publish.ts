@@ -7,8 +7,11 @@ import {
   outsideText,
   publishCommand,
 } from '../../src/api/routing/published-port-text.ts';
-import { mustBeAbleToLimit, warnIfUnlimited } from '../lib/network/unlimited-port.ts';
 import { warnOfUnknownType } from '../lib/dynos/unknown-type.ts';
+import { EVERYONE } from '../../src/ledger/published-ports/published-types.ts';
+import { ignoresPortLimits } from '../../src/previous-release.ts';
+import { FINISH_HINT } from '../../src/upgraded.ts';
+import { CliError } from '../lib/line/cli-error.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -41,14 +44,16 @@ export default defineCommand({
     const { protocol, first, count, inside } = spec;
     const app = await context.app();
     const path = `/kith${await context.appPath('/published-ports')}` as const;
-    await mustBeAbleToLimit(api, spec, flags.allow);
+    if ((flags.allow ?? EVERYONE) !== EVERYONE && ignoresPortLimits(await api.get('/kith/cluster')))
+      throw new CliError(`Cannot limit ${rangeText(spec)}: this host's Kith would open it to everyone`, {
+        hint: FINISH_HINT,
+      });
     const body = { type, protocol, port: first, count, inside, proxy_protocol: flags['proxy-protocol'] };
     const port = await screen.progress(
       `Publishing ${screen.paintErr.cyan(rangeText(spec))} for ${screen.app(app)}`,
       () => api.post(path, { ...body, ...(flags.allow !== undefined && { allow: flags.allow }) }),
     );
     await warnOfUnknownType(context, type);
-    warnIfUnlimited(screen, port, flags.allow);
     if (screen.isJson) return screen.json(port);
     screen.line(`${screen.paint.cyan(outsideText(port))} goes to ${insideText(port)} of ${type}`);
     for (const { severity, message, hint } of port.problems) {

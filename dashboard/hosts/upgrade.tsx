@@ -1,6 +1,5 @@
 import type { VNode } from 'preact';
 import type { UpgradeResource } from '../../src/api/hosts/upgrade.ts';
-import { warningsBesideSteps } from '../../src/hosts/upgrades/finish/step-lists.ts';
 import { api } from '../lib/api.ts';
 import { counted, UNKNOWN } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
@@ -34,7 +33,7 @@ function Progress({ upgrade }: Props): VNode {
           {state === 'failed' && ', then it failed'}
         </p>
       )}
-      <Warnings messages={warningsBesideSteps(upgrade)} />
+      <Warnings messages={upgrade.warnings ?? []} />
       <Table
         rows={hosts}
         empty="No hosts"

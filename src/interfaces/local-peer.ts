@@ -138,7 +138,7 @@ export interface LocalPeer {
   /** Stops a dyno on any peer. A formation dyno is then restarted; a one-off dyno is not. */
   stopDyno(app: AppId, name: string): Promise<void>;
   /** A pasteable token that lets one host join. */
-  invite(context: CommandContext, ttlMs: number, allowsOlder?: boolean, pass?: OpId | null): Promise<string>;
+  invite(context: CommandContext, ttlMs: number, pass?: OpId | null): Promise<string>;
   /** Joins the token's cluster. This peer must be alone and have no apps, unless it is rejoining its former cluster. */
   join(token: string, options: JoinOptions): Promise<Joined>;
   /** Runs health checks on all live hosts. Omits peers that time out. */

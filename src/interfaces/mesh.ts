@@ -18,9 +18,7 @@ export type JoinRequest = {
   readonly invite: string;
   readonly secret: string;
   readonly name: string;
-  /** Set by agents that can stream the ledger after their admission. */
-  readonly canStream?: boolean;
-  /** Absent before format 13. */
+  /** A joiner that does not say is too old. */
   readonly format?: number;
 };
 

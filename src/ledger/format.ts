@@ -2,6 +2,8 @@
 export const FORMAT = 24;
 /** This agent works beside agents back to this format. */
 export const OLDEST_FORMAT = 23;
+/** The last release of that format. */
+export const OLDEST_RELEASE = '0.24.0';
 /** The first version that dumps and restores the data of destroyed add-ons. */
 export const FORMAT_WITH_DUMPS = 2;
 /** The first version that deploys apps from connected repositories. */

@@ -6,12 +6,11 @@ import type { DynoFact } from '../facts.ts';
 import type { PeerId, ProcessType } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { App } from '../ledger/apps/app-types.ts';
-import { FORMAT_WITH_SAFE_DEFAULTS } from '../ledger/format.ts';
 import type { View } from '../ledger/view.ts';
 import { DISPOSABLE_VAR } from '../lib/reports/unkept-data.ts';
 import { visibleText } from '../lib/text/visible-text.ts';
 import { releaseOfType } from '../ledger/outcomes/resumed.ts';
-import { haveUpgraded } from '../upgraded.ts';
+import { hostOfPreviousRelease } from '../previous-release.ts';
 
 type Apps = Pick<View, 'apps'>;
 type AppType = { readonly app: App; readonly type: string };
@@ -24,7 +23,7 @@ export function movingPaths(view: Apps, peers: readonly PeerStatus[], of: AppTyp
   const [app, type] = [of.app, of.type as ProcessType];
   const release = releaseOfType(app, type);
   const paths = duePaths(app, type, declaredBy(release, type));
-  if (paths.length === 0 || !haveUpgraded(peers, FORMAT_WITH_SAFE_DEFAULTS)) return [];
+  if (paths.length === 0 || hostOfPreviousRelease(peers) !== undefined) return [];
   const isSure = (host: PeerStatus): boolean =>
     dynosOn(host, app.id, type).every(
       (dyno) =>

@@ -18,7 +18,6 @@ import { peerFacts } from '../dynos/placement/builders.ts';
 import { incidentAlarms } from '../../src/monitoring/problems/incident-alarms.ts';
 import { alarmsIn, pastSubjects } from '../../src/monitoring/problems/alarms.ts';
 import { serverProblems } from '../../src/monitoring/problems/checks/databases.ts';
-import { ignoredFeatures } from '../../src/monitoring/problems/checks/older-agents.ts';
 import { SERVER_STEPS } from '../../src/hosts/upgrades/server-steps.ts';
 import { chooseSteps } from '../../src/hosts/upgrades/choose-steps.ts';
 import { lateSuccesses, nextMove } from '../../src/hosts/upgrades/next-move.ts';
@@ -139,13 +138,10 @@ test.each<[string, Scene, string, RegExp]>([
     'no',
     /^error .*"birch" or "pi".*redis:switch/,
   ],
-  ['shares a cluster with an old agent', { format: 7 }, 'automatic', /^error "pi" runs an older agent/],
 ])('doctor describes a server that %s', (_, scene, survives, text) => {
   const { view, peers, server } = build(scene);
   expect(server.status.survives).toBe(survives);
-  const problems = [...serverProblems(view, peers, [server]), ...ignoredFeatures(view, peers)].filter(
-    ({ isUnlisted }) => isUnlisted !== true,
-  );
+  const problems = serverProblems(view, peers, [server]).filter(({ isUnlisted }) => isUnlisted !== true);
   expect(problems.map(({ severity, message, hint }) => `${severity} ${message} ${hint}`).join()).toMatch(
     text,
   );

@@ -29,7 +29,7 @@ import { MOUNTS_MAX } from '../../../src/ledger/folders/folder-types.ts';
 import { FORMAT_WITH_SAFE_DEFAULTS, FORMAT_WITH_FOLDER_BACKUPS } from '../../../src/ledger/format.ts';
 import { isWithin } from '../../../src/lib/limits/mount-paths.ts';
 import { secondsLeft } from '../../../src/lib/text/time-left.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
+import { mustHaveUpgraded, mustHaveFormat } from '../../../src/upgraded.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -68,7 +68,7 @@ export async function forgetMount(
 ): Promise<Reply<FolderResource>> {
   const [name, view] = [request.param('folder'), request.view()];
   const places = mustFindFolder(view, name);
-  mustHaveUpgraded(request.peers(), FORMAT_WITH_SAFE_DEFAULTS, 'forgetting a mount');
+  mustHaveFormat(view, FORMAT_WITH_SAFE_DEFAULTS, 'forget a mount');
   const roots = [...places.values()].flatMap(({ path, realPath }) => [path, realPath]);
   const paths = given.startsWith('/')
     ? roots.map((root) => posix.relative(root, given))

@@ -27,6 +27,7 @@ import { formatForSafeguard } from '../../../src/ledger/settings/safeguard-forma
 import { SAFEGUARDS } from '../../../src/ledger/settings/setting-types.ts';
 import { lookAtSilentHosts } from './evidence.ts';
 import { isRehearsal, REHEARSAL_HINT } from '../../../src/ledger/settings/standing.ts';
+import { mustHaveFormat } from '../../../src/upgraded.ts';
 
 export const clusterRoutes = [
   route(clusterEndpoints.info, show),
@@ -66,7 +67,8 @@ async function update(
   }
   if (rehearsal === true) request.mustHaveUpgraded(FORMAT_WITH_VERIFIED_COPIES, 'rehearsals');
   if (hours !== undefined) request.mustHaveUpgraded(FORMAT_WITH_FALLBACKS, 'how long logs are kept');
-  if (deletes === false) request.mustHaveUpgraded(FORMAT_WITH_SAFE_DEFAULTS, 'delete-old-backups=off');
+  if (deletes === false)
+    mustHaveFormat(request.view(), FORMAT_WITH_SAFE_DEFAULTS, 'set delete-old-backups=off');
   if (deletes === true && (rehearsal ?? isRehearsal(request.view())))
     throw new PlatformError(
       'conflict',
@@ -103,15 +105,10 @@ function ca({ api, response }: ApiRequest): null {
 
 async function invite(
   request: ApiRequest,
-  { ttl_seconds, allow_older }: BodyOf<typeof clusterEndpoints.invite>,
+  { ttl_seconds }: BodyOf<typeof clusterEndpoints.invite>,
 ): Promise<Reply<InviteResource>> {
   const ttlMs = ttl_seconds * 1_000;
-  const token = await request.api.localPeer.invite(
-    request.context,
-    ttlMs,
-    allow_older,
-    issuerOf(request).pass,
-  );
+  const token = await request.api.localPeer.invite(request.context, ttlMs, issuerOf(request).pass);
   return created({ token, expires_at: isoTime(Date.now() + ttlMs) });
 }
 

@@ -9,12 +9,12 @@ import { emptyWarnings, mustAllHave, onlyHosts, type HostCheck } from '../../../
 import { mustFindFolder } from '../../../src/dynos/folders/mount-rules.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { FolderCheck } from '../../../src/interfaces/host-folders.ts';
-import { FORMAT_WITH_SAFE_DEFAULTS, FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { peerNamed } from './backup-schedules.ts';
 import { chooseBackups, forgetMount, restoreFolder, showProgress } from './folder-backups.ts';
+import { runsPreviousRelease } from '../../../src/previous-release.ts';
 
 /** How long a response waits for the hosts to report a new folder. */
 const SETTLE_MS = 10_000;
@@ -137,12 +137,8 @@ function checkOn(request: ApiRequest, hosts: readonly PeerId[], path: string): P
 function ableHosts({ api }: ApiRequest, use: 'dynos' | 'backups'): readonly PeerId[] {
   return api.localPeer
     .peers()
-    .filter(({ verdict, facts }) => {
-      if (verdict !== 'alive' || !facts) return false;
-      const { runtime, format = 1 } = facts;
-      if (runtime === 'docker') return format >= FORMAT_WITH_PRIVILEGES;
-      return use === 'backups' && format >= FORMAT_WITH_SAFE_DEFAULTS;
-    })
+    .filter(({ verdict, facts }) => verdict === 'alive' && facts !== null)
+    .filter((host) => host.facts?.runtime === 'docker' || (use === 'backups' && !runsPreviousRelease(host)))
     .map(({ peer }) => peer);
 }
 

@@ -13,7 +13,6 @@ import {
 } from '../../../src/api/hosts/upgrade.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
-import { FORMAT_WITH_OUTCOMES } from '../../../src/ledger/format.ts';
 import type { UpgradeTarget } from '../../../src/ledger/upgrades/upgrade-types.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import { appSites } from '../../../src/ledger/rollouts/rollouts.ts';
@@ -24,7 +23,6 @@ import { route } from '../router.ts';
 import { bundleSignedPackages } from '../../lib/signed-package.ts';
 import { tokenOf } from '../auth.ts';
 import { openSteps } from './upgrade-steps.ts';
-import { unfinishedUpgrade } from '../../../src/monitoring/problems/checks/upgrade-steps.ts';
 
 export const upgradeRoutes = [
   route(upgradeEndpoints.info, show),
@@ -42,12 +40,8 @@ export const upgradeRoutes = [
 
 const BYTES_MAX = 1024 ** 3;
 
-/** An older command drives the upgrade. It knows no steps, but prints warnings. */
 async function show(request: ApiRequest): Promise<Reply<UpgradeResource>> {
-  const upgrade = { ...resource(request), ...(await openSteps(request)) };
-  const left = upgrade.state === 'rolling' ? [] : unfinishedUpgrade(upgrade.upgrade_steps);
-  const warnings = [...(upgrade.warnings ?? []), ...left.map(({ message, hint }) => `${message}. ${hint}`)];
-  return ok({ ...upgrade, ...(warnings.length > 0 && { warnings }) });
+  return ok({ ...resource(request), ...(await openSteps(request)) });
 }
 
 /** Garbage collection removes a bundle that no upgrade uses. */
@@ -183,7 +177,6 @@ async function pin(
   body: BodyOf<typeof upgradeEndpoints.pin>,
 ): Promise<Reply<UpgradeResource>> {
   const key = parseSigningKey(body.key);
-  request.mustHaveUpgraded(FORMAT_WITH_OUTCOMES, 'a pinned key');
   return ok(await setKey(request, key));
 }
 

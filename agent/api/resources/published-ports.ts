@@ -15,10 +15,10 @@ import { CHECKS } from './routing.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { LIMITED_PORTS, PUBLISHED_PORTS } from '../../../src/api/hosts/versioned-features.ts';
-import { ignoredFeatures } from '../../../src/monitoring/problems/checks/older-agents.ts';
 import { problemResource } from '../../../src/monitoring/problems/problem.ts';
 import { bypassProblems } from '../../../src/monitoring/problems/checks/ways.ts';
+import { mustHaveFormat } from '../../../src/upgraded.ts';
+import { FORMAT_WITH_SAFE_DEFAULTS } from '../../../src/ledger/format.ts';
 
 export const publishedPortRoutes = [
   route(publishedPortEndpoints.listAll, (request) => ok(allOf(request, request.visibleApps()))),
@@ -35,6 +35,9 @@ async function publish(
   const range = { protocol: body.protocol ?? 'tcp', first: body.port, count: body.count ?? 1 };
   const before = request.app().published.get(rangeKey(range));
   const asked = body.allow == null ? null : parseAllow(body.allow);
+  // A port that is open already may be limited, since that closes it on the upgraded hosts.
+  if (asked !== null && asked !== EVERYONE && (before?.count ?? 0) < range.count)
+    mustHaveFormat(request.view(), FORMAT_WITH_SAFE_DEFAULTS, 'open a port to some networks only');
   const allow = asked ?? (before === undefined ? AS_APP : before.allow);
   // An admin who only opens or limits a port, such as their own way in, must not send it elsewhere.
   const isOnlyAllow = asked !== null && body.inside == null && body.proxy_protocol !== true;
@@ -61,7 +64,6 @@ async function publish(
         [],
         (way) => way.tag === 'published_port' && rangeKey(way.port) === rangeKey(range),
       ),
-      ...ignoredFeatures(request.view(), localPeer.peers(), [PUBLISHED_PORTS, LIMITED_PORTS]),
     ].map(problemResource),
   };
   return created(result);

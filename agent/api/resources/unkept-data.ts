@@ -6,10 +6,9 @@ import { z } from 'zod';
 import type { EndedDataResource } from '../../../src/api/data/ended-data.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { FORMAT_WITH_SAFE_DEFAULTS } from '../../../src/ledger/format.ts';
-import { haveUpgraded } from '../../../src/upgraded.ts';
 import { newestReleases } from '../../../src/ledger/releases/release-history.ts';
 import { withMoving } from '../../../src/outcomes/declared-files.ts';
+import { hostOfPreviousRelease } from '../../../src/previous-release.ts';
 
 export const unkeptRoutes = [
   route(volumeEndpoints.unkept, async (request) => {
@@ -38,7 +37,7 @@ export async function endedDataOf(
   type?: string,
 ): Promise<readonly EndedDataResource[]> {
   const fates = await request.api.unkept.fates(app.id, Math.max(0, agoMs));
-  if (fates.length === 0 || !haveUpgraded(request.peers(), FORMAT_WITH_SAFE_DEFAULTS))
+  if (fates.length === 0 || hostOfPreviousRelease(request.peers()) !== undefined)
     return endedResources(app, fates, type);
   const { withoutDeclared } = await import('./declared-fates.ts');
   return endedResources(app, withoutDeclared(request.view(), request.peers(), app, fates), type);

@@ -1,21 +1,18 @@
 import { timingSafeEqual } from 'node:crypto';
-import { mustHaveNeededFormat } from '../../../src/api/hosts/needed-format.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { withoutLoopback } from '../../../src/place.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { JoinGrant, JoinRequest, Mesh } from '../../../src/interfaces/mesh.ts';
 import type { Store } from '../../../src/interfaces/store.ts';
 import { holdingsOf } from '../../../src/ledger/author-logs.ts';
-import { opsBeyond } from '../../../src/hosts/sync/heights.ts';
 import type { DataKeys } from '../../hosts/keys/data-keys.ts';
 import { hashSecret } from '../../../src/peer/invite-token.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import type { PeerLoop } from '../../peer/peer-loop.ts';
+import { mustHaveClusterFormat } from '../../../src/ledger/cluster/must-have-cluster-format.ts';
 
 /** A larger ledger is streamed. This much arrives within the join's time limit even at 100 kbit/s. */
 const GRANT_BYTES_MAX = 256 * 1024;
-/** Agents before format 5 take the ledger only as one response, within 30 s. */
-const OLD_AGENT_OPS_MAX = 100_000;
 
 type Parts = { localPeer: LocalPeer; loop: PeerLoop; mesh: Mesh; store: Store; keys: DataKeys };
 
@@ -25,13 +22,12 @@ export async function admit(
   { localPeer, loop, mesh, store, keys }: Parts,
 ): Promise<JoinGrant> {
   checkInvite(request, localPeer);
-  if (request.canStream !== true) mustFitOldAgent(opsBeyond(holdingsOf(loop.state.logs)));
   const { peer, invite, name } = request;
   if (localPeer.view().members.get(peer)?.state !== 'member') {
-    mustHaveNeededFormat(localPeer.view(), request);
+    mustHaveClusterFormat(localPeer.view(), request.format);
     await localPeer.command({ type: 'member.admit', peer, invite, name }, BY_KITH);
   }
-  const ops = await allOps(store, request.canStream === true ? GRANT_BYTES_MAX : Infinity);
+  const ops = await allOps(store, GRANT_BYTES_MAX);
   const members = localPeer
     .peers()
     .filter((status) => status.peer !== peer)
@@ -54,17 +50,6 @@ async function allOps(store: Store, bytesMax: number): Promise<readonly Uint8Arr
     ops.push(op);
   }
   return ops;
-}
-
-function mustFitOldAgent(ops: number): void {
-  if (ops <= OLD_AGENT_OPS_MAX) return;
-  throw new PlatformError(
-    'too_large',
-    `Cannot join: the ledger has ${ops} ops, and this version of Kith can take only ${OLD_AGENT_OPS_MAX}`,
-    {
-      hint: 'Upgrade Kith on this host, then use the same invite',
-    },
-  );
 }
 
 /** Errors can safely distinguish wrong, used and expired invites, because the token is too long to guess. */

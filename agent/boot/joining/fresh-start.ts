@@ -78,7 +78,7 @@ export function decideFreshStart(dir: DataDir, view: View): void {
 export async function eraseIfDecided(dir: DataDir): Promise<void> {
   const start = readFreshStart(dir);
   if (start?.step !== 'decided') return;
-  // An older agent ignores the file, and may have run here since.
+  // Files may have been put here since.
   if (hasUserFiles(dir)) return await endFreshStart(dir);
   await eraseIdentity(dir, { keepsToken: false });
   saveFreshStart(dir, { ...start, step: 'erased' });

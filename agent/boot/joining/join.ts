@@ -23,6 +23,7 @@ import { isUnused } from '../../../src/peer/fresh-keys.ts';
 import { eraseIdentity, hasUserFiles } from './fresh-start.ts';
 import { isKeyCopied, noteKeyOrigin } from './key-origin.ts';
 import { useStagedLedger } from './staged-ledger.ts';
+import { STREAMED_JOIN } from '../../../src/previous-release.ts';
 
 const JOIN_MS = 30_000;
 export const ANSWER_FIRST_MS = 200;
@@ -42,7 +43,7 @@ type RejoinParts = {
 export async function askToJoin(mesh: Mesh, token: string, name: string): Promise<JoinGrant> {
   const { addrs, invite, secret } = parseInvite(token);
   try {
-    const request = { invite, secret, name, canStream: true, format: FORMAT };
+    const request = { invite, secret, name, format: FORMAT, ...STREAMED_JOIN };
     return await mesh.join(addrs, request, AbortSignal.timeout(JOIN_MS));
   } catch (cause) {
     if (cause instanceof PlatformError) throw cause;

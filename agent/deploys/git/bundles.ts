@@ -12,6 +12,7 @@ import type { BlobId } from '../../../src/ids.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import { removeIfDamaged } from '../../lib/files/remove-if-damaged.ts';
 import { outputOf, runGit, tryGit, type Quarantine } from './git-process.ts';
+import { canBeBundleBase } from '../../../src/previous-release.ts';
 
 export type Tip = { readonly commit: string; readonly ref: string };
 /** `base` is the commit that the bundle builds on, and `packAt` the offset of its pack. */
@@ -48,8 +49,7 @@ export async function storeHistory(
     if (tip === null || tip.base !== base) break;
     // Commits that a forced push removed must leave the chain.
     if (!(await isAncestor(repo, tip.commit, commit, quarantine))) break;
-    // A stored release may name an annotated tag, which cannot be a bundle's base on every peer.
-    if ((await tryGit(repo, ['cat-file', '-t', tip.commit], quarantine)) !== 'commit') break;
+    if (!canBeBundleBase(await tryGit(repo, ['cat-file', '-t', tip.commit], quarantine))) break;
     bundleBases.push(id);
     base = tip.commit;
   }

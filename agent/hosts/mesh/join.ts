@@ -29,7 +29,6 @@ const requestShape = z.object({
   secret: z.string(),
   name: z.string(),
   format: z.int().exactOptional(),
-  canStream: z.boolean().exactOptional(),
 });
 const errorCodes = Object.keys(ERROR_CODES) as [ErrorCode, ...ErrorCode[]];
 const answerShape = z.union([

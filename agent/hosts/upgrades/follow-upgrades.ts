@@ -9,14 +9,7 @@
  *    starts the previous version. The agent that then runs reports the outcome.
  */
 import { z } from 'zod';
-import {
-  agreesToTurn,
-  isFinal,
-  planUpgrade,
-  UPGRADE_FORMAT,
-  votersOf,
-  type UpgradeHost,
-} from '../../../src/ledger/upgrades/plan-upgrade.ts';
+import { agreesToTurn, isFinal, planUpgrade, votersOf } from '../../../src/ledger/upgrades/plan-upgrade.ts';
 import { NOTE_LENGTH_MAX, type Upgrade } from '../../../src/ledger/upgrades/upgrade-types.ts';
 import { type ServerApps, watchedServers } from '../../../src/api/servers/watched-servers.ts';
 import { holdsNextTurn } from '../../../src/hosts/upgrades/holds-next-turn.ts';
@@ -56,7 +49,7 @@ export function followUpgrades(parts: UpgradeParts & { readonly addons: ServerAp
     return (
       upgrade?.id === asked.upgrade &&
       readChoice(config.dir).trial === null &&
-      agreesToTurn(upgrade, from, hostsOf(parts)) &&
+      agreesToTurn(upgrade, from, parts.localPeer.peers()) &&
       !isHolding(upgrade)
     );
   });
@@ -89,7 +82,7 @@ function stepper(parts: UpgradeParts): () => Promise<boolean> {
     isInformed ||=
       upgrade.id !== stored ||
       parts.others().length > 0 ||
-      hostsOf(parts).length === 1 ||
+      parts.localPeer.peers().length === 1 ||
       performance.now() > aloneFrom;
     return await step(parts, upgrade, isInformed);
   };
@@ -100,7 +93,7 @@ function openUpgrade(parts: UpgradeParts): Upgrade | null {
   const { self } = parts.localPeer;
   const { upgrade } = parts.localPeer.view();
   if (upgrade === null || isFinal(upgrade.reports.get(self)?.stage)) return null;
-  return planUpgrade(upgrade, self, hostsOf(parts)) === 'rest' ? null : upgrade;
+  return planUpgrade(upgrade, self, parts.localPeer.peers()) === 'rest' ? null : upgrade;
 }
 
 /** @returns true once a trial is recorded, and the agent must restart */
@@ -111,7 +104,7 @@ async function step(parts: UpgradeParts, upgrade: Upgrade, isInformed: boolean):
   const outcome = outcomeHere(parts, upgrade);
   if (outcome !== null) await report(parts, upgrade, outcome);
   if (outcome !== null || blob === undefined || !isInformed) return false;
-  const move = planUpgrade(upgrade, localPeer.self, hostsOf(parts));
+  const move = planUpgrade(upgrade, localPeer.self, parts.localPeer.peers());
   if (move === 'prepare' && (blobs.has(blob) || holders(blob).length > 0))
     await report(parts, upgrade, await prepare(parts, version, blob));
   if (move === 'claim') await report(parts, upgrade, { stage: 'switching', note: '' });
@@ -127,7 +120,7 @@ async function step(parts: UpgradeParts, upgrade: Upgrade, isInformed: boolean):
 async function allAgree(parts: UpgradeParts, upgrade: string): Promise<boolean> {
   const { mesh, localPeer, closing: signal } = parts;
   const answers = await Promise.allSettled(
-    votersOf(localPeer.self, hostsOf(parts)).map((peer) =>
+    votersOf(localPeer.self, parts.localPeer.peers()).map((peer) =>
       askPeer(mesh, peer, turnService, { upgrade }, { withinMs: ASK_MS, signal }),
     ),
   );
@@ -151,13 +144,4 @@ async function report(
     },
     BY_KITH,
   );
-}
-
-/** A peer whose facts have not arrived yet counts as able to upgrade, so that it is asked. */
-function hostsOf({ localPeer }: UpgradeParts): readonly UpgradeHost[] {
-  return localPeer.peers().map(({ peer, verdict, facts }) => ({
-    peer,
-    verdict,
-    format: facts === null ? UPGRADE_FORMAT : (facts.format ?? 1),
-  }));
 }

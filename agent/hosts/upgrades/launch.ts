@@ -12,7 +12,7 @@ export const INSTALLED_VERSION: string = process.env['KITH_INSTALLED_VERSION'] ?
 export const OWN_BUNDLE: string | null = process.env['KITH_BUNDLE'] ?? null;
 /** Lists the bundles that the supervisor could not start. It is not on disk, which may be full. */
 export const UNUSABLE_VARIABLE = 'KITH_UNUSABLE_BUNDLES';
-/** Restarts the time limit of a trial. Supervisors of format 4 ignore it. */
+/** Restarts the time limit of a trial. An old installed supervisor may ignore it. */
 export const PROGRESS_MESSAGE = 'progress';
 
 /** Tells the supervisor, if there is one, that a long start is advancing. */

@@ -1,11 +1,9 @@
 import { PlatformError } from '../../../src/errors.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
-import { FORMAT_WITH_SITES } from '../../../src/ledger/format.ts';
 import { mustBeReal } from '../../../src/ledger/settings/standing.ts';
 import { findLink, linksOf } from '../../../src/ledger/sites/links.ts';
 import type { Link } from '../../../src/ledger/sites/site-types.ts';
 import { parseSiteInvite } from '../../../src/sites/link/invite-token.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import { renewLinkKey, SEED_SEAL } from '../lib/link-keys.ts';
 
@@ -29,7 +27,6 @@ export async function acceptInvite(
     throw new PlatformError('bad_invite', `Cannot join: the invite contradicts the link "${known.name}"`);
   const isRepeated = known?.ticket != null && localPeer.open('cluster', SEED_SEAL, known.ticket) === ticket;
   mustBeReal(view, 'join as a site');
-  mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_SITES, 'sites');
   await renewLinkKey(localPeer);
   const old = linksOf(view).find(
     ({ id, side, purpose }) => id !== site && side === 'site' && purpose === 'apps',

@@ -1,9 +1,8 @@
 import type { App } from '../../ledger/apps/app-types.ts';
-import { FORMAT_WITH_SAFE_DEFAULTS } from '../../ledger/format.ts';
-import { haveUpgraded } from '../../upgraded.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { View } from '../../ledger/view.ts';
 import { mountedByOneOff, type Borrower } from '../../ledger/volumes/lent-volumes.ts';
+import { hostOfPreviousRelease } from '../../previous-release.ts';
 
 /** The paths at which a process type mounts volumes. A one-off dyno or job of that type gets them too. */
 export type TypeMounts = { readonly type: string; readonly paths: readonly string[] };
@@ -26,7 +25,7 @@ export function unmountedField(
   dyno: Borrower,
 ): { readonly unmounted?: readonly TypeMounts[] } {
   const all = typeMountsOf(dyno.app);
-  const mounted = mountedByOneOff(view, dyno, haveUpgraded(peers, FORMAT_WITH_SAFE_DEFAULTS));
+  const mounted = mountedByOneOff(view, dyno, hostOfPreviousRelease(peers) === undefined);
   const own = new Set(mounted.map(({ path }) => path));
   const unmounted = all
     .map((each) => ({ type: each.type, paths: each.paths.filter((path) => !own.has(path)) }))

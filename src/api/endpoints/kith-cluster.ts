@@ -40,7 +40,6 @@ export const clusterEndpoints = {
     needs: 'admin',
     body: z.object({
       ttl_seconds: z.int().min(1).max(INVITE_TTL_SECONDS_MAX).default(3_600),
-      allow_older: z.boolean().optional(),
     }),
     result: json<InviteResource>(),
   }),

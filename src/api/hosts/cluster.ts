@@ -4,7 +4,6 @@ import type { PeerId } from '../../ids.ts';
 import { peerRef } from '../peer-names.ts';
 import type { WebPorts } from '../../ledger/web-ports/web-port-types.ts';
 import { SAFEGUARDS } from '../../ledger/settings/setting-types.ts';
-import { neededFormat, type NeededFormat } from './needed-format.ts';
 import { logRetentionHours } from '../../ledger/log-retention/retention.ts';
 
 export type ClusterResource = {
@@ -30,8 +29,10 @@ export type ClusterResource = {
   readonly rehearsal?: boolean;
   /** False in a restored cluster until its owner confirms. Older agents omit it. */
   readonly delete_old_backups?: boolean;
-  /** The lowest format that a new host must have, or null for any. Older agents omit it. */
-  readonly needs?: NeededFormat | null;
+  /** The cluster's format. A new host needs it, and a downgrade cannot go below it. */
+  readonly format: number;
+  /** Always null. See `format`. */
+  readonly needs: { readonly format: number; readonly feature: string } | null;
   /** The responding host's setting `--home`, unless that is `auto`. */
   readonly home?: readonly string[];
   /** False if the responding host's API answers only at home. Otherwise absent. */
@@ -58,6 +59,7 @@ export function clusterResource(view: View, self: PeerId, run: string): ClusterR
     log_retention_hours: logRetentionHours(view),
     rehearsal: isRehearsal(view),
     delete_old_backups: view.backups.spared === undefined,
-    needs: neededFormat(view),
+    format: view.format,
+    needs: null,
   };
 }

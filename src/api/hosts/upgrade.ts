@@ -1,7 +1,6 @@
 import type { BlobId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { isOlderBuild } from '../../ledger/upgrades/older-build.ts';
-import { UPGRADE_FORMAT } from '../../ledger/upgrades/plan-upgrade.ts';
 import type { Upgrade, UpgradeStage, UpgradeTarget } from '../../ledger/upgrades/upgrade-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { debianName } from '../../lib/support/releases.ts';
@@ -14,7 +13,7 @@ export type UpgradeHostResource = {
   readonly name: string;
   readonly arch: string | null;
   readonly version: string | null;
-  readonly state: UpgradeStage | 'idle' | 'fetching' | 'stopped' | 'offline' | 'too_old' | 'reverted';
+  readonly state: UpgradeStage | 'idle' | 'fetching' | 'stopped' | 'offline' | 'reverted';
   readonly note: string;
 };
 
@@ -26,9 +25,8 @@ export type UpgradeResource = {
   /** `done` means that no live host has anything left to do. */
   readonly state: 'none' | 'rolling' | 'done' | 'failed';
   readonly hosts: readonly UpgradeHostResource[];
-  /** The fingerprint of the key that must have signed a package. Older agents omit it. */
-  readonly key?: string | null;
-  /** Older agents omit it. */
+  /** The fingerprint of the key that must have signed a package. */
+  readonly key: string | null;
   readonly releases?: {
     /** Where this host's Kith was published. Null if it does not know. */
     readonly url: string | null;
@@ -50,8 +48,6 @@ export type UploadResource = { readonly id: BlobId; readonly bytes: number };
 /** What came of an uploaded package. No upgrade starts if all hosts already run its version. */
 export type PackageResource = { readonly started: boolean; readonly warnings: readonly string[] };
 
-const TOO_OLD =
-  'This agent cannot upgrade itself. Install the package on that host once, and restart its agent';
 const REVERTED = 'Back on an older version since its upgrade. See its log, then run `kith upgrade:retry`';
 const LOST = 'Not responding. The other hosts wait for it; `kith upgrade:retry` continues without it';
 
@@ -127,7 +123,6 @@ function progressOf(
   if (report?.stage === 'done' && isCurrent && isOlderBuild(facts?.version, upgrade?.version))
     return { state: 'reverted', note: REVERTED };
   if (report !== undefined && report.stage !== 'ready') return { state: report.stage, note: report.note };
-  if (facts !== null && (facts.format ?? 1) < UPGRADE_FORMAT) return { state: 'too_old', note: TOO_OLD };
   if (upgrade === null) return { state: isOff ? 'offline' : 'idle', note: '' };
   if (isFailed) return { state: 'stopped', note: '' };
   const lacksPackage = facts?.arch !== undefined && upgrade.bundles[facts.arch] === undefined;

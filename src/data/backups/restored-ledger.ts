@@ -22,6 +22,7 @@ import { allVolumes } from './obstacles.ts';
 import { inheritLinks, inheritOffice } from './inherit-links.ts';
 import { isOfficeTarget } from '../../ledger/backups/backup-sites.ts';
 import type { Resumption } from './resumed-schedules.ts';
+import { FORMAT } from '../../ledger/format.ts';
 
 export type Succession = {
   /** The backup's stand-in. Before format 14, the peer that made it. */
@@ -82,6 +83,8 @@ export function restoredLedger(saved: Ledger, succession: Succession): RestoredL
     ops.push(...written.ops);
   };
   write(former, { type: 'member.admit', peer: heir.peer, invite: null, name });
+  // The heir is the only member that will remain.
+  write(heir, { type: 'cluster.format', format: FORMAT });
   for (const command of inheritBackups(before, heir.peer, found, succession)) write(heir, command);
   for (const command of inheritHistories(before, found)) write(heir, command);
   for (const command of takeOver(before, succession)) write(heir, command);

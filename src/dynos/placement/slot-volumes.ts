@@ -15,9 +15,8 @@ import { currentSlug } from '../../ledger/releases/current-release.ts';
 import { AWAITED_TEXT, awaitedBy } from '../../ledger/volumes/awaited-volumes.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import { FORMAT_WITH_SAFE_DEFAULTS } from '../../ledger/format.ts';
 import { mountedByOneOff, type Borrower } from '../../ledger/volumes/lent-volumes.ts';
-import { haveUpgraded } from '../../upgraded.ts';
+import { hostOfPreviousRelease } from '../../previous-release.ts';
 
 type Apps = Pick<View, 'members' | 'apps'>;
 
@@ -35,11 +34,7 @@ export function oneOffVolumes(
   peers: readonly PeerStatus[],
   dyno: Borrower,
 ): readonly SlotVolume[] {
-  return slotVolumes(
-    view,
-    dyno.app,
-    mountedByOneOff(view, dyno, haveUpgraded(peers, FORMAT_WITH_SAFE_DEFAULTS)),
-  );
+  return slotVolumes(view, dyno.app, mountedByOneOff(view, dyno, hostOfPreviousRelease(peers) === undefined));
 }
 
 /** Why a one-off dyno must wait for a volume, as in `volume "data" is being moved`. Null if none is in its way. */

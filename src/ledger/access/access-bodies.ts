@@ -8,7 +8,6 @@ export const accessBodies: BodySchemas<AccessBody> = {
     invite: name,
     secretHash: text(200),
     expiresAt: z.number(),
-    allowsOlder: z.boolean().optional(),
     by: issuer,
   }),
   'key.rotate': z.object({ key: name }),

@@ -19,7 +19,6 @@ export type AccessBody =
       readonly invite: string;
       readonly secretHash: string;
       readonly expiresAt: number;
-      readonly allowsOlder?: boolean | undefined;
       readonly by?: Issuer;
     }
   /** Selects the data key for sealing new values. The key itself is sent only over connections between peers. */
@@ -61,7 +60,6 @@ export type AccessCommand =
       readonly invite: string;
       readonly secretHash: string;
       readonly expiresAt: number;
-      readonly allowsOlder?: boolean | undefined;
       readonly by?: Issuer;
     }
   | { readonly type: 'key.rotate'; readonly key: string }
@@ -95,8 +93,6 @@ export type Invite = {
   readonly invite: string;
   readonly secretHash: string;
   readonly expiresAt: number;
-  /** Admits an agent below the format that the cluster's features need. */
-  readonly allowsOlder?: true;
   readonly usedBy: PeerId | null;
 };
 

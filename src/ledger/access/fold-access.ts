@@ -97,9 +97,9 @@ export function toInvites(
 ): ReadonlyMap<string, Invite> {
   const shown = new Map<string, Invite>();
   for (const [id, { id: op, body }] of invites) {
-    const { invite, secretHash, expiresAt, allowsOlder } = body;
+    const { invite, secretHash, expiresAt } = body;
     const usedBy = invitesUsed.get(id) ?? null;
-    shown.set(id, { op, invite, secretHash, expiresAt, usedBy, ...(allowsOlder && { allowsOlder }) });
+    shown.set(id, { op, invite, secretHash, expiresAt, usedBy });
   }
   return shown;
 }

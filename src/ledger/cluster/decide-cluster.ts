@@ -35,7 +35,7 @@ export function raiseFormat({ view }: Fold, { format }: CommandOf<'cluster.forma
 }
 
 export function createInvite({ view }: Fold, command: CommandOf<'invite.create'>): readonly OpDraft[] {
-  const { invite, secretHash, expiresAt, allowsOlder, by } = command;
+  const { invite, secretHash, expiresAt, by } = command;
   if (view.invites.has(invite)) {
     throw new PlatformError('conflict', `Cannot create invite "${invite}": its id is in use`);
   }
@@ -47,7 +47,6 @@ export function createInvite({ view }: Fold, command: CommandOf<'invite.create'>
         invite,
         secretHash,
         expiresAt,
-        ...(allowsOlder && { allowsOlder }),
         ...(by && { by }),
       },
     },

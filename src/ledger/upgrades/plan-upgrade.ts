@@ -6,11 +6,8 @@ import type { Verdict } from '../../facts.ts';
 import type { PeerId } from '../../ids.ts';
 import type { Upgrade, UpgradeStage } from './upgrade-types.ts';
 
-/** Agents of earlier formats cannot upgrade themselves. */
-export const UPGRADE_FORMAT = 4;
-
 /** A current member, as one peer sees it. */
-export type UpgradeHost = { readonly peer: PeerId; readonly verdict: Verdict; readonly format: number };
+export type UpgradeHost = { readonly peer: PeerId; readonly verdict: Verdict };
 
 export type UpgradeMove = 'rest' | 'prepare' | 'wait' | 'claim' | 'withdraw' | 'ask';
 
@@ -35,9 +32,7 @@ export function planUpgrade(upgrade: Upgrade, self: PeerId, hosts: readonly Upgr
 
 /** The peers that must agree before `self` restarts. */
 export function votersOf(self: PeerId, hosts: readonly UpgradeHost[]): readonly PeerId[] {
-  return hosts
-    .filter(({ peer, verdict, format }) => peer !== self && verdict === 'alive' && format >= UPGRADE_FORMAT)
-    .map(({ peer }) => peer);
+  return hosts.filter(({ peer, verdict }) => peer !== self && verdict === 'alive').map(({ peer }) => peer);
 }
 
 /** A peer agrees once it has stored the asker's claim, and knows of no other claim and no failure. */

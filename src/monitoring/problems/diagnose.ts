@@ -24,7 +24,6 @@ import {
   routingProblems,
 } from './checks/network.ts';
 import { awayProblems } from './checks/homes.ts';
-import { ignoredFeatures } from './checks/older-agents.ts';
 import { siteLinkProblems } from './checks/site-links.ts';
 import { theftProblems } from './checks/thefts.ts';
 import { toldUrlProblems } from './checks/told-urls.ts';
@@ -73,7 +72,6 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...withNewStacks(sight, dynoProblems(view, statuses, sight.unplaced, now, sight.looks)),
     ...variantProblems(view, statuses),
     ...rolloutProblems(view, statuses, now),
-    ...ignoredFeatures(view, statuses),
     ...siteLinkProblems(sight),
     ...backupSiteProblems(sight),
     ...officeBackupProblems(sight),
@@ -87,7 +85,7 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...damageProblems(view, statuses, now),
     ...awayProblems(sight),
     ...differingWebPorts(view, statuses),
-    ...reservedNameProblems(view, statuses, hostDomain),
+    ...reservedNameProblems(view, hostDomain),
     ...toldUrlProblems(sight),
     ...routingProblems(view),
     ...bypassProblems(view, statuses),

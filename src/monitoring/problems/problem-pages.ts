@@ -121,7 +121,6 @@ export const PROBLEM_PAGES: Readonly<Record<ProblemId, string>> = {
   peer_not_alive: 'docs/trouble/dead-host.md',
   peer_removed: 'docs/trouble/symptoms.md#problems-that-doctor-reports',
   peer_restored: 'docs/trouble/symptoms.md#problems-that-doctor-reports',
-  placement_rules_ignored: 'docs/trouble/symptoms.md#problems-that-doctor-reports',
   port_number_taken_twice: 'docs/start/concepts.md#writes-and-network-splits',
   port_published_twice: 'docs/network/ports.md#a-port-that-is-taken',
   privileged_folder_shared: 'docs/dynos/privileges.md#apps-that-equal-root',

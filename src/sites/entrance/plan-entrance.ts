@@ -1,6 +1,5 @@
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import { FORMAT_WITH_SITES } from '../../ledger/format.ts';
 import { hasPrivateEnding, publicDomain } from '../../ledger/https/private-names.ts';
 import { linkServerName, linksOf } from '../../ledger/sites/links.ts';
 import type { Link, Side } from '../../ledger/sites/site-types.ts';
@@ -34,7 +33,7 @@ export function forwardedNames(view: Pick<View, 'domains' | 'https'>): readonly 
 /** The hosts that keep lanes. Each side of a split chooses some, which is harmless. */
 export function laneHosts(peers: readonly PeerStatus[]): readonly PeerId[] {
   return peers
-    .filter(({ verdict, facts }) => verdict === 'alive' && (facts?.format ?? 1) >= FORMAT_WITH_SITES)
+    .filter(({ verdict, facts }) => verdict === 'alive' && facts !== null)
     .map(({ peer }) => peer)
     .sort()
     .slice(0, LANE_HOSTS);

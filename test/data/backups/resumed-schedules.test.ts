@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { neededFormat } from '../../../src/api/hosts/needed-format.ts';
 import { nextBackup } from '../../../src/data/backups/next-backup.ts';
 import { restoredLedger } from '../../../src/data/backups/restored-ledger.ts';
 import {
@@ -71,7 +70,7 @@ test('a schedule whose target answers resumes after an hour, with the backups th
 test('an older agent, which would delete backups, neither joins nor runs a resumed schedule', () => {
   const view = restored(ANSWERS);
   expect([isSpared(view, NAS), isSpared(view, folder('/mnt/new'))]).toEqual([true, false]);
-  expect(neededFormat(view)?.format).toBe(FORMAT_WITH_SAFE_DEFAULTS);
+  expect(view.format).toBe(FORMAT_WITH_SAFE_DEFAULTS);
   expect(backupDuties(view)[0]?.format).toBe(FORMAT_WITH_SAFE_DEFAULTS);
 });
 

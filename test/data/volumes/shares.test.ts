@@ -20,7 +20,6 @@ import {
   type TestPeer,
 } from '../../ledger/builders.ts';
 import { peerAt } from '../../dynos/placement/builders.ts';
-import { ignoredFeatures } from '../../../src/monitoring/problems/checks/older-agents.ts';
 
 const [BLOG, PROXY] = [appId(1), appId(2)];
 const id = (n: number): VolumeId => `00000000-0000-4000-8000-00000000000${n}` as VolumeId;
@@ -171,13 +170,4 @@ test('a move may not separate the volumes of running dynos, but may join them', 
   expect(move).not.toThrow();
   a.run(share('/near', 2));
   expect(move).toThrow('web of "proxy" also mounts "near"');
-});
-
-test('the doctor reports an older agent once a volume is shared', () => {
-  const [a, b] = twoApps();
-  const { facts } = peerAt('old', { peer: b.id, format: 4 });
-  const problems = (): unknown => ignoredFeatures(a.view, [{ peer: b.id, verdict: 'alive', facts }]);
-  expect(problems()).toEqual([]);
-  a.run(share('/srv'));
-  expect(problems()).toMatchObject([{ message: expect.stringContaining('ignores shared volumes') }]);
 });

@@ -66,12 +66,6 @@ test('an existing project keeps its web port and gets no rules', async () => {
   expect(await summary('80:80, 443:443, 222:22', { isLegacy: true })).toBe('80 222:22/tcp');
 });
 
-test("a VPN's port stays closed while a host would open it to everyone", async () => {
-  const ports = '10.8.0.1:5432:5432, 100.64.0.7:2222:22';
-  expect(await summary(ports)).toContain('5432:5432/tcp@10.8.0.0/24');
-  expect(await summary(ports, { limitsPorts: false })).toBe('none');
-});
-
 test("lists a host's port that the URL replaces", async () => {
   const file = 'services: { a: { image: box, ports: ["8081:80"] }, b: { image: box, ports: ["80"] } }';
   const { notes } = await plan(file, {}, { isLegacy: false });

@@ -39,7 +39,6 @@ import { HostedRegistry, LOGIN } from './hosted-registry.ts';
 import { volumesOf } from '../../../src/dynos/placement/slot-volumes.ts';
 import { imageDuties } from '../../../src/ledger/images/image-duties.ts';
 import { alarmsIn, pastSubjects } from '../../../src/monitoring/problems/alarms.ts';
-import { ignoredFeatures } from '../../../src/monitoring/problems/checks/older-agents.ts';
 import { sightOf } from '../../monitoring/problems/sights.ts';
 import { LONG_START_MS } from '../../../src/dynos/life/timeouts.ts';
 import { mayBeMigrating } from '../../../src/peer/dynos/long-starts.ts';
@@ -278,19 +277,6 @@ test('protects a reused layer from garbage collection', async () => {
   utimesSync(path, 0, 0);
   await deploy();
   expect(statSync(path).mtimeMs).toBeGreaterThan(0);
-});
-
-test('rejects a deploy while a Docker host runs an older agent, which the doctor reports', async () => {
-  await deploy();
-  api.localPeer.announce({ peer: 'old' as PeerId, name: 'old', runtime: 'docker', format: 4 });
-  await expect(deploy()).rejects.toThrow(/older agent/);
-  const view = api.localPeer.view();
-  const members = new Map(view.members).set('old' as PeerId, { state: 'member', name: 'old' } as never);
-  const ignored = ignoredFeatures({ ...view, members }, api.localPeer.peers());
-  expect(ignored.filter(({ message }) => !message.includes('routing rules'))).toMatchObject([
-    { message: expect.stringContaining('ignores container settings') as string },
-    { message: expect.stringContaining('unsized dynos') as string },
-  ]);
 });
 
 /** This host, with one dyno of the current release. */

@@ -19,7 +19,7 @@ const target = {
   mayDowngrade: false,
 };
 const upgradeAt = (peer: TestPeer): Upgrade => peer.view.upgrade as Upgrade;
-const hostOf = ({ signer }: TestPeer): UpgradeHost => ({ peer: signer.peer, verdict: 'alive', format: 4 });
+const hostOf = ({ signer }: TestPeer): UpgradeHost => ({ peer: signer.peer, verdict: 'alive' });
 
 function report(peer: TestPeer, stage: UpgradeStage): void {
   peer.run({
@@ -76,21 +76,21 @@ test('despite late ops and rival claims, one host restarts at a time, and none a
   fc.assert(property, { seed: 1, numRuns: 40 });
 });
 
-test('passes over hosts that are off or too old, but waits for one that was lost in its turn', () => {
-  const [self, off, old] = upgrading();
+test('passes over hosts that are off, but waits for one that was lost in its turn', () => {
+  const [self, off, gone] = upgrading();
   const hosts: readonly UpgradeHost[] = [
     hostOf(self),
     { ...hostOf(off), verdict: 'down' },
-    { ...hostOf(old), format: 3 },
+    { ...hostOf(gone), verdict: 'gone' },
   ];
   report(self, 'ready');
   expect(planUpgrade(upgradeAt(self), self.signer.peer, hosts)).toBe('claim');
   expect(votersOf(self.signer.peer, hosts)).toEqual([]);
   const shown = upgradeResource(
     self.view,
-    hosts.map((host) => ({ ...host, facts: { format: host.format } as PeerFacts })),
+    hosts.map((host) => ({ ...host, facts: null })),
   );
-  expect(shown.hosts.map(({ state }) => state).toSorted()).toEqual(['offline', 'ready', 'too_old']);
+  expect(shown.hosts.map(({ state }) => state).toSorted()).toEqual(['offline', 'offline', 'ready']);
   report(off, 'switching');
   sync(self, off);
   expect(planUpgrade(upgradeAt(self), self.signer.peer, hosts)).toBe('wait');

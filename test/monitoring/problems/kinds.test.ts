@@ -78,14 +78,6 @@ test('the manual names every event', () => {
 });
 
 test.each([
-  ['own-dynos', 'bad'],
-  ['minor', 'unclear'],
-] as const)('an older agent with the harm %s has the alarm state %s', (harm, state) => {
-  const problems = [problem('placement_rules_ignored', { host: 'ash', rules: 'routing rules', harm })];
-  expect(alarmsOf([], [], { problems, silent: new Set() }, new Map())).toMatchObject([{ state }]);
-});
-
-test.each([
   [null, 'may have writes'],
   [0, 'lacks no writes, judging by the times of the files, which can miss a change'],
   [5_000, 'has 5s of writes'],

@@ -25,7 +25,7 @@ import { policyOf } from '../../../../src/ledger/protection/policy.ts';
 import type { Proof, ProofFindings } from '../../../../src/ledger/backups/proof-types.ts';
 import { standingOf } from '../../../../src/ledger/backups/proofs.ts';
 import { type StoredBackup, storedBackups } from '../../../../src/ledger/backups/stored-backups.ts';
-import { FORMAT_WITH_SAFE_DEFAULTS, FORMAT_WITH_PROTECTION } from '../../../../src/ledger/format.ts';
+import { FORMAT_WITH_PROTECTION } from '../../../../src/ledger/format.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
 import { awaitedByBuild } from '../../../../src/deploys/stack/host-runtimes.ts';
 import { olderMembers } from '../../../../src/upgraded.ts';
@@ -38,6 +38,7 @@ import { isOfficeTarget } from '../../../../src/ledger/backups/backup-sites.ts';
 import { BY_KITH } from '../../../lib/by-kith.ts';
 import { DAY_MS } from '../../../../src/durations.ts';
 import { BackupNotFound, mustBeFound } from './must-be-found.ts';
+import { runsPreviousRelease } from '../../../../src/previous-release.ts';
 
 /** A test starts once it was due at two looks in a row, so it never adds to the load of an install or a reboot. */
 const LOOK_MS = 5 * 60_000;
@@ -99,7 +100,7 @@ export class Proofs {
 
   #tasksOf(schedule: BackupSchedule, stored?: readonly StoredBackup[]): readonly ProofTask[] {
     const { localPeer } = this.#parts;
-    const older = olderMembers(localPeer.peers(), FORMAT_WITH_SAFE_DEFAULTS);
+    const older = localPeer.peers().filter(runsPreviousRelease);
     return proofTasks(localPeer.view(), schedule, Date.now(), stored).filter(
       ({ subject }) =>
         subject.type !== 'cluster' || !older.some(({ peer }) => peer === hostOfTarget(schedule.target)),

@@ -24,19 +24,18 @@ import type { Logs } from '../../../../src/interfaces/logs.ts';
 import type { Mesh } from '../../../../src/interfaces/mesh.ts';
 import type { TrashableDyno } from '../../../../src/interfaces/unkept-files.ts';
 import type { App } from '../../../../src/ledger/apps/app-types.ts';
-import { FORMAT_WITH_SAFE_DEFAULTS } from '../../../../src/ledger/format.ts';
 import type { Release } from '../../../../src/ledger/releases/release-types.ts';
 import { declaredVolumeId } from '../../../../src/ledger/volumes/declared-volume.ts';
 import { mountPaths } from '../../../../src/ledger/volumes/shares.ts';
 import { isWithin } from '../../../../src/lib/limits/mount-paths.ts';
 import { DISPOSABLE_VAR } from '../../../../src/lib/reports/unkept-data.ts';
 import { releaseOfType } from '../../../../src/ledger/outcomes/resumed.ts';
-import { haveUpgraded } from '../../../../src/upgraded.ts';
 import { askPeer } from '../../../lib/peer-service/ask.ts';
 import type { PeerService } from '../../../lib/peer-service/service.ts';
 import { oneAtATime } from '../../../lib/waiting/one-at-a-time.ts';
 import type { DynoTrash } from './dyno-trash.ts';
 import type { KeepOrders } from './keep-orders.ts';
+import { hostOfPreviousRelease } from '../../../../src/previous-release.ts';
 
 export type Kind = { readonly app: AppId; readonly type: ProcessType };
 
@@ -134,7 +133,7 @@ export class DeclaredKeeper {
     const declared = declaredBy(release, type);
     if (app === undefined || release === undefined || duePaths(app, type, declared).length === 0) return [];
     // An older host would not give up its dyno's files, and an empty volume would hide them.
-    if (!haveUpgraded(localPeer.peers(), FORMAT_WITH_SAFE_DEFAULTS)) return [];
+    if (hostOfPreviousRelease(localPeer.peers()) !== undefined) return [];
     return duePaths(app, type, declared, disposableIn(app, release));
   }
 

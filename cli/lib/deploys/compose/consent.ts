@@ -13,7 +13,7 @@ export const CONSENT_FLAGS = {
   allow: { kind: 'list', value: 'KINDS', summary: `grant without asking: ${KINDS.join(', ')} or all` },
 } as const satisfies FlagSpecs;
 
-export type Consent = Pick<PlanOptions, 'isLegacy' | 'knowsExtraHosts' | 'limitsPorts' | 'allows'>;
+export type Consent = Pick<PlanOptions, 'isLegacy' | 'knowsExtraHosts' | 'allows'>;
 
 export type ConsentOptions = {
   /** What is granted without a question. */
@@ -51,9 +51,9 @@ export async function planWithConsent(
     throw error;
   });
   if (earlier === null) return planWith({});
-  const { isLegacy, knowsExtraHosts, limitsPorts, isGranted, isDeclined } = earlier;
+  const { isLegacy, knowsExtraHosts, isGranted, isDeclined } = earlier;
   const planAllowing = (allows: (wish: Wish) => boolean): Plan =>
-    planWith({ isLegacy, knowsExtraHosts, limitsPorts, allows });
+    planWith({ isLegacy, knowsExtraHosts, allows });
   const isNew = (wish: Wish): boolean => !isGranted(wish);
   const isRemote = world.remoteUser !== undefined;
   const isAttended = world.stdin.isTTY === true && world.stderr.isTTY === true && !screen.isJson;
@@ -145,13 +145,13 @@ function askForConsent(
 }
 
 function planAgain(
-  { isLegacy, knowsExtraHosts, limitsPorts, granted, declined = [] }: Plan,
+  { isLegacy, knowsExtraHosts, granted, declined = [] }: Plan,
   planWith: (consent: Consent) => Plan,
 ): Plan {
   const idOf = ({ service, key }: Wish): string => JSON.stringify([service, key]);
   const ids = new Set(granted.map(idOf));
   const allows = (wish: Wish): boolean => ids.has(idOf(wish));
-  return { ...planWith({ isLegacy, knowsExtraHosts, limitsPorts, allows }), declined };
+  return { ...planWith({ isLegacy, knowsExtraHosts, allows }), declined };
 }
 
 export function parseKinds(texts: readonly string[]): readonly Wish['kind'][] {

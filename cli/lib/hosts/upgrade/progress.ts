@@ -1,12 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { REBUILDING } from '../../../../src/api/hosts/rebuilding.ts';
-import type { UpgradeHostResource, UpgradeResource } from '../../../../src/api/hosts/upgrade.ts';
-import { isOpen, warningsBesideSteps } from '../../../../src/hosts/upgrades/finish/step-lists.ts';
+import type { UpgradeResource } from '../../../../src/api/hosts/upgrade.ts';
+import { isOpen } from '../../../../src/hosts/upgrades/finish/step-lists.ts';
 import { isNewerRelease } from '../../../../src/ledger/upgrades/older-build.ts';
 import { ApiError, CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { printStepsInShort } from './print-steps.ts';
-import { orAbsent } from '../../api/or-absent.ts';
 
 export const NO_WAIT = { kind: 'boolean', summary: 'start the upgrade and return' } as const;
 const REBUILD_LINE_MS = 10_000;
@@ -14,7 +13,7 @@ const STALLED_MS = 15 * 60_000;
 
 export function printUpgrade(context: Context, upgrade: UpgradeResource): void {
   const { screen } = context;
-  for (const warning of warningsBesideSteps(upgrade)) screen.warn(warning);
+  for (const warning of upgrade.warnings ?? []) screen.warn(warning);
   if (screen.isJson) return screen.json(upgrade);
   const { version, state, hosts } = upgrade;
   const done = hosts.filter((host) => host.state === 'done').length;
@@ -27,7 +26,7 @@ export function printUpgrade(context: Context, upgrade: UpgradeResource): void {
   );
   screen.table(
     ['Host', 'Version', 'State', 'Note'],
-    hosts.map((host) => [host.name, host.version ?? '', stateOf(host), host.note]),
+    hosts.map((host) => [host.name, host.version ?? '', host.state, host.note]),
   );
   if (upgrade.key != null) screen.line(`Packages must be signed by ${upgrade.key}`);
   if (state !== 'rolling') printReleases(context, upgrade);
@@ -60,7 +59,7 @@ export async function watchUpgrade(context: Context, first: UpgradeResource): Pr
     screen.note('The upgrade continues if you stop this command. See `kith upgrade:status`.');
   while (upgrade.state === 'rolling') {
     for (const host of upgrade.hosts)
-      show(host.id, `${host.name}: ${stateOf(host)}${host.note === '' ? '' : `. ${host.note}`}`);
+      show(host.id, `${host.name}: ${host.state}${host.note === '' ? '' : `. ${host.note}`}`);
     if (performance.now() - changedAt > STALLED_MS)
       throw new CliError('The upgrade has made no progress for 15 minutes', {
         hint: 'The hosts keep trying. See `kith upgrade:status` and `kith peers`',
@@ -90,14 +89,6 @@ async function poll({ api }: Context): Promise<UpgradeResource | string | null> 
   }
 }
 
-export async function readUpgrade({ api }: Context): Promise<UpgradeResource> {
-  const upgrade = await orAbsent(api.get('/kith/upgrade'));
-  if (upgrade !== null) return upgrade;
-  throw new CliError("This peer's agent is too old to upgrade itself", {
-    hint: 'Install the package on its host once, and restart its agent',
-  });
-}
-
-function stateOf({ state }: UpgradeHostResource): string {
-  return state.replace('_', ' ');
+export function readUpgrade({ api }: Context): Promise<UpgradeResource> {
+  return api.get('/kith/upgrade');
 }

@@ -4,7 +4,6 @@ import type {
   UpgradeStepsResource,
   UpgradeStepState,
 } from '../../../api/hosts/upgrade-step.ts';
-import type { UpgradeResource } from '../../../api/hosts/upgrade.ts';
 
 /** Steps of one cluster: the user's own, or one of its sites. */
 export type Batch = { readonly site: string | null; readonly steps: readonly UpgradeStepResource[] };
@@ -86,9 +85,4 @@ export function groupNotes(
   return [...Map.groupBy(sites, ({ note }) => note)].flatMap(([text, group]) =>
     text === null ? [] : { text, sites: [...new Set(group.map(({ name }) => name))] },
   );
-}
-
-/** Leaves out the warning that sends users of older commands to the list. */
-export function warningsBesideSteps({ warnings = [] }: UpgradeResource): readonly string[] {
-  return warnings.filter((warning) => !warning.includes('`kith upgrade:finish`'));
 }

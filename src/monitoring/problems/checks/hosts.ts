@@ -4,7 +4,6 @@ import { peerRef } from '../../../api/peer-names.ts';
 import type { PeerFacts } from '../../../facts.ts';
 import type { PeerId } from '../../../ids.ts';
 import type { PeerStatus } from '../../../interfaces/local-peer.ts';
-import { UPGRADE_FORMAT } from '../../../ledger/upgrades/plan-upgrade.ts';
 import type { View } from '../../../ledger/view.ts';
 import { diskTrouble, FLOOR_MIB } from '../../../lib/limits/disk-need.ts';
 import { seesMajority } from '../../notifications/senders.ts';
@@ -214,8 +213,7 @@ function oldVersions(view: View, live: readonly PeerFacts[]): readonly Problem[]
         numberOf(facts) === numberOf(newest)
           ? `an older build of Kith ${facts.version}: it has data format ${formatOf(facts)}, others have ${formatOf(newest)}`
           : `Kith ${facts.version}, others run ${newest.version}`;
-      const canUpgrade = formatOf(facts) >= UPGRADE_FORMAT;
-      return problem('version_old', { host: peerRef(view, facts.peer).name, runs, canUpgrade });
+      return problem('version_old', { host: peerRef(view, facts.peer).name, runs });
     });
 }
 

@@ -1,20 +1,17 @@
 import { liveApps } from '../../../api/app.ts';
 import { acmStanding } from '../../../api/certificates/acm.ts';
 import { httpsResource } from '../../../api/certificates/https.ts';
-import type { PeerStatus } from '../../../interfaces/local-peer.ts';
 import type { App } from '../../../ledger/apps/app-types.ts';
 import { certInUse, coversDomain } from '../../../ledger/domains/cert-in-use.ts';
 import type { Cert } from '../../../ledger/domains/cert-types.ts';
 import { isOrdered, lacksHook } from '../../../ledger/domains/certificate-duties.ts';
 import type { Domain } from '../../../ledger/domains/domain-types.ts';
-import { FORMAT_WITH_SAFEGUARDS } from '../../../ledger/format.ts';
 import { pairInUse } from '../../../ledger/https/cluster-domain.ts';
 import type { View } from '../../../ledger/view.ts';
 import { heldNameHint } from '../../../ledger/zones/must-not-be-reserved.ts';
 import { ReservedNames } from '../../../ledger/zones/reserved-names.ts';
 import type { Responder } from '../../../network/local-names/responder-state.ts';
 import { DASHBOARD_NAME } from '../../../lib/names/local-name.ts';
-import { olderAgents } from './older-agents.ts';
 import type { Given, Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
 
@@ -78,12 +75,8 @@ export function* orderProblems(view: View, now: number): Generator<Problem> {
   if (failure !== null) yield problem('certificate_not_ordered', { ...domainOf(view), why: failure });
 }
 
-/** Names that apps hold in reserved zones, and the ways in which users could still take more. */
-export function* reservedNameProblems(
-  view: View,
-  statuses: readonly PeerStatus[],
-  hostDomain: string | null,
-): Generator<Problem> {
+/** Names that apps hold in reserved zones. */
+export function* reservedNameProblems(view: View, hostDomain: string | null): Generator<Problem> {
   const reserved = new ReservedNames(view, hostDomain);
   if (reserved.zones().length === 0) return;
   for (const held of reserved.held()) {
@@ -96,9 +89,6 @@ export function* reservedNameProblems(
       steps: heldNameHint(held),
     });
   }
-  if (view.users.values().every(({ role }) => role === 'admin')) return;
-  if (view.safeguards.has('reserve-names'))
-    yield* olderAgents(view, statuses, 'reserved names', FORMAT_WITH_SAFEGUARDS, 'minor');
 }
 
 /** The names that other devices have. Every peer on a network knows them, so only the first reports them. */

@@ -1,4 +1,3 @@
-import type { Harm } from '../../../api/hosts/versioned-features.ts';
 import type { UnsentFact } from '../../../facts.ts';
 import { HELD_BACK, MAKE_REAL, MAY_YIELD, REHEARSAL_HINT } from '../../../ledger/settings/standing.ts';
 import {
@@ -184,24 +183,10 @@ export const HOST_KINDS = {
   version_old: {
     subject: 'host',
     severity: 'warning',
-    describe: ({ host, runs, canUpgrade }: Given<'host' | 'runs', { canUpgrade: boolean }>) => ({
+    describe: ({ host, runs }: Given<'host' | 'runs'>) => ({
       what: `"${host}" runs ${runs}`,
-      hint: `${canUpgrade ? 'See `kith upgrade:status`' : 'Upgrade it'}. A cluster with mixed versions works, but new features are unavailable`,
-      ...(canUpgrade && { remedy: { type: 'upgrade' } }),
-    }),
-  },
-  placement_rules_ignored: {
-    subject: 'host',
-    severity: 'error',
-    alarm: HOST_ALARM,
-    explainedBy: ['version_old'],
-    describe: ({ host, rules, harm }: Given<'host' | 'rules', { harm: Harm }>) => ({
-      ...olderAgentText(host, rules),
-      about: [host, harm],
-      ...(harm === 'minor' && { severity: 'warning', isMuted: true }),
-      ...(harm === 'own-dynos' && {
-        hint: 'Upgrade Kith on that host. Until then, move its dynos away with `kith peers:drain`',
-      }),
+      hint: 'See `kith upgrade:status`. Until all hosts have upgraded, new features and protections wait',
+      remedy: { type: 'upgrade' },
     }),
   },
   upgrade_unfinished: {
@@ -426,10 +411,6 @@ export const HOST_KINDS = {
     }),
   },
 } as const satisfies Kinds;
-
-export function olderAgentText(host: string, rules: string): Description {
-  return { what: `"${host}" runs an older agent, which ignores ${rules}`, hint: 'Upgrade Kith on that host' };
-}
 
 function collectHint({ host }: Crowded): string {
   return `Free some space there; \`kith peers:collect ${host}\` removes what Kith does not need`;

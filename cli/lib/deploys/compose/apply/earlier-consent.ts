@@ -8,16 +8,11 @@ import type { Wish } from '../plan/plan-types.ts';
 import type { Marker } from './marker.ts';
 import { projectApps } from './project-apps.ts';
 import { overlaps } from '../../../../../src/ledger/published-ports/port-range.ts';
-import {
-  FORMAT_WITH_EXTRA_HOSTS,
-  FORMAT_WITH_SAFE_DEFAULTS,
-  FORMAT_WITH_STRICT_ROOT,
-} from '../../../../../src/ledger/format.ts';
+import { FORMAT_WITH_EXTRA_HOSTS, FORMAT_WITH_STRICT_ROOT } from '../../../../../src/ledger/format.ts';
 
 export type EarlierConsent = {
   readonly isLegacy: boolean;
   readonly knowsExtraHosts: boolean;
-  readonly limitsPorts: boolean;
   readonly isGranted: (wish: Wish) => boolean;
   readonly isDeclined: (wish: Wish) => boolean;
 };
@@ -63,7 +58,6 @@ export async function readEarlierConsent(api: Client, project: string): Promise<
     knowsExtraHosts:
       byService.values().some(usesExtraHosts) ||
       (await findOlderPeer(api, FORMAT_WITH_EXTRA_HOSTS)) === undefined,
-    limitsPorts: (await findOlderPeer(api, FORMAT_WITH_SAFE_DEFAULTS)) === undefined,
     isGranted: (wish) =>
       (getsAllDevices && wish.privilege?.kind === 'device') ||
       (!isWithdrawn(wish) && isGranted(wish, byService.get(wish.service), folders)),

@@ -1,3 +1,4 @@
+import type { ClusterResource } from '../../../../../src/api/hosts/cluster.ts';
 import type { PublishedPortResource } from '../../../../../src/api/routing/published-port.ts';
 import { overlaps, rangeKey, rangeText } from '../../../../../src/ledger/published-ports/port-range.ts';
 import {
@@ -10,8 +11,10 @@ import { CliError } from '../../../line/cli-error.ts';
 import type { PublishedPlan } from '../plan/plan-types.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 import type { Marker } from './marker.ts';
-import { warnIfUnlimited } from '../../../network/unlimited-port.ts';
 import { printWarnings } from '../../../print/print-warnings.ts';
+import { ignoresPortLimits } from '../../../../../src/previous-release.ts';
+import { FINISH_HINT } from '../../../../../src/upgraded.ts';
+import { FORMAT_WITH_SAFE_DEFAULTS } from '../../../../../src/ledger/format.ts';
 
 export type PortChanges = {
   /** Frees ports, which another service may take in the same run. */
@@ -84,20 +87,41 @@ async function publishChanges(comparison: Comparison): Promise<Pick<PortChanges,
     const live = own.find((each) => isSame(each, port));
     const allow = live === undefined ? port.allow : changedAllow(live, port, marker);
     const isDone = live?.inside === port.inside && live.type === service.type && allow === undefined;
-    return isDone ? [] : { port, allow };
+    return isDone ? [] : { port, allow, isNew: live === undefined };
   });
+  const cluster = missing.some(({ allow }) => isLimit(allow)) ? await context.api.get('/kith/cluster') : null;
   return {
     early: gone.map((live) => ({
       text: `unpublish port ${rangeText(rangeOf(live))}`,
       apply: () => context.api.delete(`/kith${path}/published-ports/${live.protocol}/${live.port}`),
     })),
     late: missing
+      .filter((each) => cluster === null || mayPublish(comparison, cluster, each))
       .filter(({ port }) => isFree(comparison, port, all))
       .map(({ port, allow }) => ({
         text: `publish port ${rangeText(port)}${allow === undefined ? '' : ` with allow=${allow}`}`,
         apply: () => publish(comparison, port, allow),
       })),
   };
+}
+
+function isLimit(allow: string | undefined): boolean {
+  return allow !== undefined && allow !== EVERYONE;
+}
+
+/** The agent's refusal of one port must not stop the whole project. */
+function mayPublish(
+  { context, options }: Comparison,
+  cluster: ClusterResource,
+  { port, allow, isNew }: Readonly<{ port: PublishedPlan; allow: string | undefined; isNew: boolean }>,
+): boolean {
+  const waits = ignoresPortLimits(cluster) || (isNew && cluster.format < FORMAT_WITH_SAFE_DEFAULTS);
+  if (!isLimit(allow) || !waits) return true;
+  if (options.isRepeated !== true)
+    context.screen.warn(
+      `Port ${rangeText(port)} ${isNew ? 'stays closed' : 'admits everyone'}, because this cluster cannot limit it yet. ${FINISH_HINT}, and repeat this command`,
+    );
+  return !isNew;
 }
 
 /** An admin's own choice for a port stays until the file changes. But a port that the file limits never follows the app. */
@@ -135,7 +159,6 @@ async function publish(
 ): Promise<void> {
   const body = { type: service.type, protocol, port: first, count, inside, allow, all_hosts: false };
   const port = await api.post(`/kith${path}/published-ports`, body);
-  warnIfUnlimited(screen, port, allow);
   const shown = shownProblems.get(screen) ?? new Set<string>();
   shownProblems.set(screen, shown);
   for (const { severity, message, hint } of port.problems) {

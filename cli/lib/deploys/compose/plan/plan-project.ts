@@ -33,7 +33,6 @@ import { planProxyGuards } from './proxy-guards.ts';
 export type PlanOptions = Partial<Selection> & {
   readonly isLegacy?: boolean;
   readonly knowsExtraHosts?: boolean;
-  readonly limitsPorts?: boolean;
   readonly allows?: (wish: Wish) => boolean;
 };
 
@@ -83,14 +82,7 @@ export function chosenProfiles({ variables }: ProjectFiles, named: readonly stri
 /** Describes the apps that a project becomes. It reads local files, but asks no peer. */
 export function planProject(
   project: Project,
-  {
-    services: named = [],
-    profiles = [],
-    isLegacy = true,
-    knowsExtraHosts = true,
-    limitsPorts = true,
-    allows,
-  }: PlanOptions = {},
+  { services: named = [], profiles = [], isLegacy = true, knowsExtraHosts = true, allows }: PlanOptions = {},
 ): Plan {
   const notes: Note[] = [];
   const wishes: Wish[] = [];
@@ -102,7 +94,6 @@ export function planProject(
     builders: findBuilders(all.values()),
     isLegacy,
     knowsExtraHosts,
-    limitsPorts,
     ask(asked, others) {
       const wish = {
         ...asked,
@@ -153,7 +144,6 @@ export function planProject(
     granted: wishes.filter((wish) => wanted.has(wish.service) && allows?.(wish) === true),
     isLegacy,
     knowsExtraHosts,
-    limitsPorts,
   };
 }
 

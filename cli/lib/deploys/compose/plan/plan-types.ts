@@ -164,7 +164,6 @@ export type Plan = {
   readonly declined?: readonly Wish[];
   readonly isLegacy: boolean;
   readonly knowsExtraHosts: boolean;
-  readonly limitsPorts: boolean;
 };
 
 export type Planning = {
@@ -176,8 +175,6 @@ export type Planning = {
   readonly isLegacy: boolean;
   /** False while the cluster has agents below format 13. */
   readonly knowsExtraHosts: boolean;
-  /** False while the cluster has agents below format 24, whose ports admit everyone. */
-  readonly limitsPorts: boolean;
   /** Records the wish, and returns whether it has consent. `others` are privileges that the service also wants. */
   readonly ask: (wish: Asked, others?: readonly Privilege[]) => boolean;
   readonly note: (field: Pick<Field, 'at'>, text: string, kind?: NoteKind) => void;

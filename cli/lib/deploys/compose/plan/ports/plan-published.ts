@@ -127,7 +127,7 @@ function closedNote(mapping: Mapping, { isLegacy }: Planning): string {
 function obstacleOf(
   { transport, first, outside, count, reach }: Mapping,
   command: string,
-  { isLegacy, limitsPorts }: Planning,
+  { isLegacy }: Planning,
 ): string | null {
   const last = outside + count - 1;
   if (transport !== 'tcp' && transport !== 'udp') return 'Kith carries only TCP and UDP';
@@ -141,7 +141,5 @@ function obstacleOf(
     return `The hosts' TCP ports ${PORT_NUMBER_MIN} to ${PORT_NUMBER_MAX} are reserved, so choose another`;
   if (reach.tag !== 'private' || reach.address.startsWith('192.168.')) return null;
   const bound = `It is bound to ${reach.address}, which may belong to a VPN`;
-  if (!limitsPorts)
-    return `${bound}, and a host with an older agent would open it to everyone. Run \`kith upgrade\`, and then repeat this command`;
   return isLegacy ? `${bound}. To open it, an admin runs ${command}` : null;
 }
