@@ -75,6 +75,12 @@ export const IMAGE_MARKS = { followsDocker: true } as const;
 
 // Releases and projects
 
+/** Without it, the CLI backs up only the volumes before an update, and saves no restore point. */
+export const KEEPS_POINTS = { keeps_points: true } as const;
+
+/** Without it, the CLI runs a release whose number means other code at the site than at the office. */
+export const STRICT_OFFICE = { strict_office: true } as const;
+
 // Routers and alarms
 
 /**

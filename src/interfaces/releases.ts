@@ -12,7 +12,7 @@ export type Finished = {
 export type PushedRelease = {
   readonly app: AppId;
   readonly release: ReleaseId;
-  /** Whether `strict-deploys` applies, if it is on. Otherwise the wait is short. */
+  /** Whether a release that does not take over fails the push. Otherwise the wait is short. */
   readonly mayFail: boolean;
   /** Whether another push waits for this one to end. */
   readonly isInTheWay?: (() => boolean) | undefined;

@@ -20,7 +20,6 @@
 import { misfitOf } from '../dynos/placement/eligible.ts';
 import type { WantedSlot } from '../dynos/placement/types.ts';
 import { knownSlots } from '../dynos/placement/wanted.ts';
-import { FORMAT_WITH_FALLBACKS } from '../ledger/format.ts';
 import { isInReach } from '../ledger/reach.ts';
 import {
   endangersData,
@@ -33,7 +32,6 @@ import { wantedFormation, outcomeOf } from '../ledger/outcomes/outcome-of.ts';
 import type { Failure, Hold } from '../ledger/outcomes/outcome-types.ts';
 import { holdOf, standingOf } from '../ledger/outcomes/standing.ts';
 import type { Release } from '../ledger/releases/release-types.ts';
-import { haveUpgraded } from '../upgraded.ts';
 import { isSound } from './serving-dynos.ts';
 import { liveDynos, type LiveDyno } from '../lib/reports/live-dynos.ts';
 import type { AnswerSight } from './judge/step-answers.ts';
@@ -60,14 +58,9 @@ export type Evidence = {
 
 /** Undefined if Kith has no release to go back to. `wait` puts off the record until the other dynos have shown more. */
 export function planHold(sight: AnswerSight, evidence: Evidence): Hold | 'wait' | undefined {
-  const { view, app, release, peers } = sight;
+  const { view, app, release } = sight;
   const { failure, crashed, isExcused, watchedMs } = evidence;
-  if (
-    release.id !== app.current ||
-    failure.cause === 'visitor_errors' ||
-    !haveUpgraded(peers, FORMAT_WITH_FALLBACKS)
-  )
-    return undefined;
+  if (release.id !== app.current || failure.cause === 'visitor_errors') return undefined;
   const before = holdOf(release);
   // Only a type that had no host until now can still fail a release that serves.
   if (

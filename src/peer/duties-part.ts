@@ -9,7 +9,7 @@ import { isReplaying } from './replay-part.ts';
 import type { DutiesFrom, PeerState } from './state.ts';
 import { isMadeFrom, type Work } from './work.ts';
 import { peerStatusesIn } from './peer-statuses.ts';
-import { takesItsDuties } from './updates/job-fence.ts';
+import { areAlive } from './updates/job-fence.ts';
 
 /**
  * Tells the shell whenever this peer's duties change. A duty may briefly have two owners (each thinks the other is
@@ -101,9 +101,7 @@ function areAsAble(before: PeerState['facts'], after: PeerState['facts']): boole
 }
 
 function namedHost({ state }: Work, { host }: Duty, { troubled }: DutiesFrom): PeerId | null {
-  return host !== undefined && !troubled.has(host) && takesItsDuties(peerStatusesIn(state), host)
-    ? host
-    : null;
+  return host !== undefined && !troubled.has(host) && areAlive(peerStatusesIn(state), [host]) ? host : null;
 }
 
 function homeOfDuty(work: Work, duty: Duty, from: DutiesFrom): PeerId {

@@ -141,11 +141,11 @@ test("a slug of the default stack runs on the host's own system or image where i
 
 test('an office sends no image before its own apps run on it', () => {
   const office = patched();
-  expect(wantedStacks(office.view, [])).toMatchObject({ why: 'this cluster has yet to try it with till' });
+  expect(wantedStacks(office.view)).toMatchObject({ why: 'this cluster has yet to try it with till' });
   holdBack(office);
-  expect(wantedStacks(office.view, [])).toMatchObject({ why: 'this cluster holds it back for till' });
+  expect(wantedStacks(office.view)).toMatchObject({ why: 'this cluster holds it back for till' });
   stand(office, { proven: image('b') });
-  expect(wantedStacks(office.view, []).tag).toBe('stack');
+  expect(wantedStacks(office.view).tag).toBe('stack');
 });
 
 test('the waves pass over an older site, and wait while the first site holds the image back', () => {
@@ -166,7 +166,7 @@ test('the waves pass over an older site, and wait while the first site holds the
   };
   const sights = () => sightsOf(office.view, links, rollout());
   const next = () => nextProgress(rollout(), watchSites(new Map(), sights(), 0), 0);
-  const { label, mark } = wantedStacks(office.view, []) as { label: string; mark: string };
+  const { label, mark } = wantedStacks(office.view) as { label: string; mark: string };
   office.run(
     beginning(
       rollout(),

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { hasLimitSettings } from '../../../src/lib/limits/own-limits.ts';
 import { containerResource, SETTING_NAMES, type ContainerFiles } from '../../../src/api/dynos/container.ts';
 import type { ContainerResource } from '../../../src/api/dynos/container.ts';
 import { containerEndpoints, type ContainerChange } from '../../../src/api/endpoints/containers.ts';
@@ -10,14 +9,6 @@ import {
   type ContainerCommand,
   type ContainerFile,
 } from '../../../src/ledger/containers/container-types.ts';
-import {
-  FORMAT_WITH_CONTAINERS,
-  FORMAT_WITH_EXTRA_HOSTS,
-  FORMAT_WITH_OUTCOMES,
-  FORMAT_WITH_PRIVILEGES,
-  FORMAT_WITH_SLUG_PORTS,
-} from '../../../src/ledger/format.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
@@ -49,22 +40,8 @@ async function update(request: ApiRequest, change: ContainerChange): Promise<Rep
   const app = request.app();
   const process = typeOf(request);
   const settings = settingsOf(change, currentSlug(app)?.format === 'image');
-  const peers = request.peers();
-  const dockerHosts = peers.filter(({ facts }) => facts?.runtime === 'docker');
-  // Limits concern hosts without Docker too, because all peers must rank hosts alike.
-  if (hasLimitSettings(settings))
-    mustHaveUpgraded(peers, FORMAT_WITH_PRIVILEGES, 'limits other than dyno sizes');
   const files = changedFiles(request, change);
   const root = rootOf(request, change);
-  const isSetting = [...Object.values(settings), ...Object.values(files)].some((value) => value !== null);
-  if (isSetting || root.mayBeRoot === true)
-    mustHaveUpgraded(dockerHosts, FORMAT_WITH_CONTAINERS, 'container settings');
-  for (const name of ['cap_drop', 'hostname', 'domainname', 'offline'] as const)
-    if (change[name] != null) mustHaveUpgraded(peers, FORMAT_WITH_PRIVILEGES, name);
-  for (const name of ['extra_hosts', 'docker_defaults'] as const)
-    if (change[name] != null) mustHaveUpgraded(peers, FORMAT_WITH_EXTRA_HOSTS, name);
-  if (change.tunnel != null) mustHaveUpgraded(peers, FORMAT_WITH_OUTCOMES, 'tunnel');
-  if (change.loopback != null) mustHaveUpgraded(peers, FORMAT_WITH_SLUG_PORTS, 'loopback');
   const privileges = changedPrivileges(request, app.containers.get(process)?.privileges, change.privileges);
   const before = request.view();
   await request.command({

@@ -3,7 +3,6 @@ import { healthChecksOf, healthChecksResource } from '../../../src/api/dynos/hea
 import type { HealthChecksResource } from '../../../src/api/dynos/health-check.ts';
 import { toSetting } from '../../../src/ledger/health-checks/check-fields.ts';
 import type { ProcessType } from '../../../src/ids.ts';
-import { FORMAT_WITH_HEALTH_CHECKS } from '../../../src/ledger/format.ts';
 import type { CheckSetting } from '../../../src/ledger/health-checks/check-types.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -11,10 +10,9 @@ import { route } from '../router.ts';
 
 export const healthCheckRoutes = [
   route(healthCheckEndpoints.list, (request) => ok(healthChecksOf(request.app()))),
-  route(healthCheckEndpoints.set, (request, { enabled, ...fields }) => {
-    request.mustHaveUpgraded(FORMAT_WITH_HEALTH_CHECKS, 'health checks');
-    return set(request, enabled === false ? 'off' : toSetting(fields));
-  }),
+  route(healthCheckEndpoints.set, (request, { enabled, ...fields }) =>
+    set(request, enabled === false ? 'off' : toSetting(fields)),
+  ),
   route(healthCheckEndpoints.reset, (request) => set(request, null)),
 ];
 

@@ -98,7 +98,7 @@ function updatesOf(
   const app = request.app();
   // Only admins may run backup schedules, because each run can expire an older backup.
   if (body.back_up_first === true && app.imageUpdates?.backsUp !== true) request.mustBeAdmin();
-  return changedUpdates(request.view(), app, name, request.caller.user, body);
+  return changedUpdates(app, name, request.caller.user, body);
 }
 
 /** Slugs store a list of words as JSON. */

@@ -5,7 +5,6 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { mustBeUsableFolders } from '../../../src/dynos/folders/mount-rules.ts';
 import type { ContainerCommand } from '../../../src/ledger/containers/container-types.ts';
 import type { Privilege } from '../../../src/ledger/containers/privileges.ts';
-import { FORMAT_WITH_EXTRA_HOSTS, FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
 import type { ApiRequest } from '../api.ts';
 import { lockedApps, lockOf } from '../../../src/ledger/ways/root-apps.ts';
 import { newWayWarnings } from '../../../src/api/ways/way-resources.ts';
@@ -21,9 +20,6 @@ export function mustBeGrantable(request: ApiRequest, added: readonly Privilege[]
     const flaw = flawOf(privilege);
     if (flaw !== null) throw new PlatformError('invalid_params', flaw);
   }
-  request.mustHaveUpgraded(FORMAT_WITH_PRIVILEGES, 'privileges');
-  if (added.some(({ kind }) => kind === 'host_ports'))
-    request.mustHaveUpgraded(FORMAT_WITH_EXTRA_HOSTS, 'host_ports');
   mustBeUsableFolders(request.view(), request.peers(), added);
 }
 

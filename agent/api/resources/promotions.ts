@@ -17,9 +17,6 @@ import { keepMounts } from './keep-mounts.ts';
 import { route } from '../router.ts';
 import { mustFindRelease } from '../../../src/api/deploys/release.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
-import { FORMAT_WITH_FALLBACKS } from '../../../src/ledger/format.ts';
-import { hasSameCode } from '../../../src/ledger/outcomes/fallback.ts';
 
 export const promotionRoutes = [
   route(promotionEndpoints.create, create),
@@ -37,13 +34,6 @@ async function create(
   const source = request.appNamed(body.source.app.id, 'deploy');
   const targets = body.targets.map(({ app }) => request.appNamed(app.id, 'deploy').id);
   const named = body.source.release?.id ? mustFindRelease(source, body.source.release.id) : undefined;
-  // An older agent would take the current release instead.
-  if (named !== undefined && !hasSameCode(named, currentRelease(source)))
-    mustHaveUpgraded(
-      request.api.localPeer.peers(),
-      FORMAT_WITH_FALLBACKS,
-      'promotions of an earlier release',
-    );
   for (const id of targets)
     await keepMounts(request.api, request.appNamed(id, 'deploy'), (named ?? currentRelease(source))?.slug);
   const promotion = request.freshId('promotion') as PromotionId;

@@ -21,8 +21,6 @@ import { streamOutput } from '../output-stream.ts';
 import { route } from '../router.ts';
 import { keepMounts } from './keep-mounts.ts';
 import { madeRelease } from './results.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
-import { FORMAT_WITH_FALLBACKS } from '../../../src/ledger/format.ts';
 import { outputPermission } from '../server-output.ts';
 
 export const releaseRoutes = [
@@ -54,8 +52,6 @@ async function create(
   request: ApiRequest,
   params: BodyOf<typeof releaseEndpoints.create>,
 ): Promise<Reply<ReleaseResource>> {
-  if (params.force === true)
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_FALLBACKS, 'forced releases');
   const command = commandOf(request.app(), params);
   const target = 'to' in command ? request.app().releases.get(command.to) : undefined;
   await keepMounts(
@@ -102,8 +98,7 @@ async function output(request: ApiRequest): Promise<null> {
 export function presentRelease(request: ApiRequest, app: App, release: Release): ReleaseResource {
   const path = `${request.baseUrl}/apps/${app.id}/releases/${release.id}/output`;
   const grant = request.grant('view', app.id);
-  const isStrict = request.view().safeguards.has('strict-deploys');
-  return releaseResource(app, release, () => `${path}/${outputSecret(release.id, grant)}`, isStrict);
+  return releaseResource(app, release, () => `${path}/${outputSecret(release.id, grant)}`);
 }
 
 /** `release` requests a rollback. `slug` releases one of the app's slugs, which is how clients retry a release. */

@@ -3,7 +3,6 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { rolloutEndpoints } from '../../../src/api/endpoints/rollouts.ts';
 import { rolloutResource, type RolloutResource } from '../../../src/api/sites/rollout.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { FORMAT_WITH_SITE_REPAIRS, FORMAT_WITH_SITES } from '../../../src/ledger/format.ts';
 import { RELEASE_TYPE } from '../../../src/ledger/releases/release-status.ts';
 import { siteVarName } from '../../../src/ledger/rollouts/rollout-secrets.ts';
 import type { RolloutPlan, Subject } from '../../../src/ledger/rollouts/rollout-types.ts';
@@ -62,7 +61,6 @@ function present({ api: { localPeer, siteLinks } }: ApiRequest, subject: Subject
 
 async function update(request: ApiRequest, subject: Subject, body: Update): Promise<Reply<RolloutResource>> {
   const view = request.view();
-  request.mustHaveUpgraded(FORMAT_WITH_SITES, 'sites');
   const before = planOf(view, subject);
   const idsOf = (names: readonly string[]): readonly SiteId[] =>
     [...new Set(names.map((name) => mustRunApps(view, name)))].sort();
@@ -95,7 +93,6 @@ function holdsAfter(
   changes: NonNullable<Update['holds']>,
 ): RolloutPlan['holds'] {
   const { siteLinks } = request.api;
-  request.mustHaveUpgraded(FORMAT_WITH_SITE_REPAIRS, 'held sites');
   const view = request.view();
   const rollout = rolloutOf(view, subject);
   const pinned = new Map(

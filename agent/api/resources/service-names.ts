@@ -9,7 +9,6 @@ import {
 } from '../../../src/api/routing/service-names.ts';
 import type { ServiceNamesResource } from '../../../src/api/routing/service-names.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { FORMAT_WITH_GROUPS, FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
 import type { AppGroup } from '../../../src/ledger/groups/group-types.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -35,7 +34,6 @@ async function join(
   body: BodyOf<typeof serviceNameEndpoints.set>,
 ): Promise<Reply<ServiceNamesResource>> {
   const id = mustJoinableGroup(request.view(), request.caller, request.app(), body.group);
-  request.mustHaveUpgraded(FORMAT_WITH_GROUPS, 'service names');
   mustKeepRunning(request);
   const services = body.services.map(({ type, names, ports }) => ({
     type,
@@ -54,8 +52,6 @@ function reachOf(
   const [view, app] = [request.view(), request.app()];
   const [wasOpen, joined] = [app.group?.isOpen === true, networksOf(view, app).map(({ name }) => name)];
   const { open: isOpen = wasOpen, networks: names = joined } = body;
-  if ((isOpen && !wasOpen) || names.some((name) => !joined.includes(name)))
-    request.mustHaveUpgraded(FORMAT_WITH_PRIVILEGES, 'open apps and shared networks');
   const networks = [...new Set(names)].sort().map((name) => networkNamed(view, request.caller, app, name));
   return { ...(isOpen ? { isOpen } : {}), ...(networks.length === 0 ? {} : { networks }) };
 }

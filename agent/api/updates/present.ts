@@ -14,7 +14,6 @@ import type { ReleaseId } from '../../../src/ids.ts';
 import { imageVersion } from '../../../src/ledger/images/image-version.ts';
 import { isoTime } from '../../../src/api/time.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { FORMAT_WITH_PROJECTS } from '../../../src/ledger/format.ts';
 import { runningImage } from '../../../src/ledger/images/running-image.ts';
 import { RUNNING_STAGES, type RestorePoint } from '../../../src/ledger/restore-points/point-types.ts';
 import { findPoint, newestFirst, unfinishedIn } from '../../../src/ledger/restore-points/points.ts';
@@ -26,10 +25,10 @@ import {
   type InstalledEntry,
 } from '../../../src/api/updates/entry-version.ts';
 import { revisionOf, type Subject } from '../../../src/api/updates/subjects.ts';
-import { haveUpgraded } from '../../../src/upgraded.ts';
 import type { Api } from '../api.ts';
 import { readCatalogue } from '../installs/catalogue.ts';
 import { openSource } from '../projects/sealed-source.ts';
+import { KEEPS_POINTS } from '../../../src/previous-release.ts';
 
 export async function entryOf({ project }: Subject): Promise<CatalogueEntryResource | undefined> {
   return project?.entry == null
@@ -61,7 +60,7 @@ export async function presentInfo(api: Api, subject: Subject, isWhole = true): P
   const points = pointsAmong(apps);
   return {
     ...(await presentUpdate(api, subject)),
-    keeps_points: haveUpgraded(localPeer.peers(), FORMAT_WITH_PROJECTS),
+    ...KEEPS_POINTS,
     has_data: subject.apps.some(usesData),
     revision: revisionOf(localPeer.view(), subject)?.id ?? null,
     points: points.map((point) => presentPoint(api, apps, point)),

@@ -11,7 +11,6 @@ import { isKithServer } from '../../../src/lib/databases/servers.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import { isInTouch } from '../../../src/deploys/images/may-update.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { FORMAT_WITH_PROJECTS } from '../../../src/ledger/format.ts';
 import { runningImage } from '../../../src/ledger/images/running-image.ts';
 import type { PointJob, RestorePoint } from '../../../src/ledger/restore-points/point-types.ts';
 import { POINT_ID_CHARS } from '../../../src/ledger/restore-points/points.ts';
@@ -110,7 +109,6 @@ async function start(
         hint: 'Back up the apps that use it',
       },
     );
-  request.mustHaveUpgraded(FORMAT_WITH_PROJECTS, 'restore points');
   const earlier = pointToContinue(apps, at);
   const reason = earlier?.reason === asked.reason && earlier.to === asked.to ? 'retry' : asked.reason;
   const id = request.freshId('restore point').slice(0, POINT_ID_CHARS);

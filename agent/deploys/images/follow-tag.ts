@@ -6,7 +6,6 @@ import { messageOf } from '../../../src/errors.ts';
 import { isLocalUser } from '../../../src/ledger/access/permissions.ts';
 import { mustRunImage } from '../../../src/api/deploys/image.ts';
 import { parseImageName } from '../../../src/lib/names/image-name.ts';
-import { canJudgeUpdates } from '../../../src/peer/updates/judge-update.ts';
 import { mustFitUpdate } from '../../../src/deploys/images/update-room.ts';
 import { NoRoom } from '../../../src/lib/limits/no-room.ts';
 import { mayUpdate } from '../../../src/deploys/images/may-update.ts';
@@ -135,8 +134,7 @@ export async function updateImage(
     name: parseImageName(origin.image),
     build: randomUUID(),
     request,
-    ...(app.current !== null &&
-      canJudgeUpdates(localPeer.peers()) && { trial: { request, from: app.current } }),
+    ...(app.current !== null && { trial: { request, from: app.current } }),
     refuse: () => (isOvertaken() ? 'The app got another release during the update' : null),
   });
   signal.throwIfAborted();

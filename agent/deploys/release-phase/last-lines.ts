@@ -63,7 +63,7 @@ export class LastLines {
     serve(parts.mesh, service, (question) => this.#own(question));
   }
 
-  /** Leaves out peers that do not answer, such as older ones. */
+  /** Leaves out peers that do not answer. */
   async find(appId: AppId, id: ReleaseId): Promise<LastLinesResource> {
     const { localPeer, mesh } = this.#parts;
     const app = localPeer.view().apps.get(appId);

@@ -147,7 +147,7 @@ function sightOf({ localPeer }: WatchParts, pushed: PushedRelease): Sight | null
   const app = view.apps.get(pushed.app);
   const own = app?.releases.get(pushed.release);
   if (app === undefined || app.destroyed || own === undefined) return null;
-  const isStrict = pushed.mayFail && view.safeguards.has('strict-deploys');
+  const isStrict = pushed.mayFail;
   const show = (release: Release): ReleaseResource => releaseResource(app, release, () => '', isStrict);
   const latest = newestReleases(app)
     .take(VERDICT_RELEASES)

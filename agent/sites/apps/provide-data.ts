@@ -16,8 +16,6 @@ import { countHosts, type EligibleHost } from '../../../src/sites/apps/site-host
 import { volumeNamed } from '../../../src/sites/apps/write-settings.ts';
 import { provisionAddon } from '../../lib/provision-addon.ts';
 import { writeAll, type OrderParts } from './parts.ts';
-import { FORMAT_WITH_DYNO_DATA } from '../../../src/ledger/format.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 
 /** The app that owns a shared volume may still be downloading its slug. */
 const READY_MS = 10 * 60_000;
@@ -81,8 +79,6 @@ export async function provideVolumes(
     const volume = derivedId<VolumeId>(`${app.id}/${name}`, (id) => app.destroyedVolumes.has(id));
     const place = { peer, copy: randomBytes(8).toString('hex') };
     const links = order.kept?.find((each) => each.name === name)?.links;
-    if (links !== undefined)
-      mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_DYNO_DATA, "volumes from a dyno's files");
     await writeAll(
       parts,
       [{ type: 'volume.create', app: app.id, volume, name, place, ...(links && { links }) }],

@@ -2,7 +2,6 @@ import { runningDynos, type DynoResource } from '../../../src/api/dynos/dyno.ts'
 import { concerns, watchedServers } from '../../../src/api/servers/watched-servers.ts';
 import type { AppId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { FORMAT_WITH_SITE_REPAIRS } from '../../../src/ledger/format.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import { shownDynos } from '../../../src/peer/dynos/shown-dynos.ts';
 import { APPS_PART, SITE_APPS_MAX, type AppsReport } from '../../../src/sites/apps/apps-part.ts';
@@ -11,7 +10,6 @@ import type { AppSight } from '../../../src/sites/apps/plan-app.ts';
 import { reportApp } from '../../../src/sites/apps/report-app.ts';
 import { countHosts, lacksFiles } from '../../../src/sites/apps/site-hosts.ts';
 import { recentCrash } from '../../../src/sites/apps/trial.ts';
-import { haveUpgraded } from '../../../src/upgraded.ts';
 import type { OrderParts } from './parts.ts';
 
 type Parts = Pick<OrderParts, 'localPeer' | 'siteLinks' | 'addons'>;
@@ -36,7 +34,6 @@ export function sightOf(parts: Parts, site: SiteId, source: AppId): AppSight | n
     all,
     order: all.apps.find(({ app }) => app === source) ?? null,
     hosts: countHosts(view, peers),
-    hasUpgraded: haveUpgraded(peers, FORMAT_WITH_SITE_REPAIRS),
     whyCrashing: (app) => whyNoDatabase(parts, app) ?? whyUnsteady(parts, app),
     lacksFiles: (app, shipment) => lacksFiles(view, peers, app, shipment),
     isTrialOver: false,

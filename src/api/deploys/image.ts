@@ -72,7 +72,6 @@ export function imageResource(app: App): ImageResource {
 
 /** The app's update settings after a request. The caller takes them over, so nobody pulls with another user's login. */
 export function changedUpdates(
-  { safeguards }: Pick<View, 'safeguards'>,
   { imageUpdates }: App,
   name: ImageName,
   user: UserEmail,
@@ -89,10 +88,7 @@ export function changedUpdates(
   }
   const isAutomatic = !name.isDigest && (asked.auto_update ?? imageUpdates?.isAutomatic ?? false);
   const backsUp = asked.back_up_first ?? imageUpdates?.backsUp ?? false;
-  const usual =
-    imageUpdates?.isAutomatic === true
-      ? imageUpdates.savesPoint === true
-      : safeguards.has('save-before-updates');
+  const usual = imageUpdates?.isAutomatic !== true || imageUpdates.savesPoint === true;
   const savesPoint = isAutomatic && (asked.save_point ?? (usual && asked.back_up_first !== false));
   return isAutomatic || backsUp
     ? { image: name.text, isAutomatic, backsUp, ...(savesPoint && { savesPoint }), user }

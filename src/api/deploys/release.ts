@@ -19,6 +19,7 @@ import { fallbackFields, type FallbackResource } from './fallback.ts';
 import { isUndeployed } from '../../ledger/outcomes/is-undeployed.ts';
 import { holdOf, standingOf } from '../../ledger/outcomes/standing.ts';
 import { servesInstead } from '../../ledger/outcomes/fallback.ts';
+import { STRICT_OFFICE } from '../../previous-release.ts';
 
 export type ReleaseResource = {
   readonly id: string;
@@ -27,7 +28,7 @@ export type ReleaseResource = {
   readonly label: string;
   /** Kith extension, present at a site: the office's label, or null for a release that the site made itself. */
   readonly office_label?: string | null;
-  /** Kith extension, present at a site whose office has the safeguard `strict-deploys`. */
+  /** Kith extension, present at a site. */
   readonly strict_office?: true;
   readonly description: string;
   /** Kith extension, present on a rollback. Its description ends with the label of its target. */
@@ -37,13 +38,13 @@ export type ReleaseResource = {
   /** Kith extension: the version of the program in a pulled image, as text for people. */
   readonly image_version?: string;
   readonly status: Release['status'];
-  /** Kith extension: whether the dynos stayed up and answer, which `status` does not say. Older agents omit it. */
-  readonly outcome?: Outcome | null;
+  /** Kith extension: whether the dynos stayed up and answer, which `status` does not say. */
+  readonly outcome: Outcome | null;
   /** Kith extension, present while the outcome is `pending` and also depends on how the release answers. */
   readonly awaits_answer?: true;
   /** Kith extension, present until the release is live: the last release that served before it. */
   readonly fallback?: FallbackResource;
-  /** Kith extension, present with `strict-deploys` until the release has taken over from the last live one. */
+  /** Kith extension, present until the release has taken over from the last live one. */
   readonly undeployed?: true;
   /** Kith extension, present if the release only changed config vars or add-ons, or joined other releases. */
   readonly inherits_code?: true;
@@ -82,13 +83,13 @@ function mayHaveOutput({ slug, status, attempts, settled }: Release): boolean {
 
 /**
  * @param outputUrl returns the URL of the release command's output
- * @param isStrict whether `strict-deploys` applies
+ * @param isStrict false hides `undeployed`, for a wait that cannot fail
  */
 export function releaseResource(
   app: App,
   release: Release,
   outputUrl: (release: Release) => string,
-  isStrict = false,
+  isStrict = true,
 ): ReleaseResource {
   const warning = warningOf(app, release);
   return {
@@ -96,7 +97,7 @@ export function releaseResource(
     version: release.number,
     label: release.label,
     ...(app.ordered && { office_label: officeLabelsOf(app, release)[0] ?? null }),
-    ...(app.ordered?.isStrict === true && { strict_office: true }),
+    ...(app.ordered && STRICT_OFFICE),
     description: release.description,
     ...(release.cause === 'rollback' && { rollback: true }),
     ...(release.slug?.subject !== undefined && { commit_description: release.slug.subject }),

@@ -37,8 +37,8 @@ export type PromotionTargetResource = {
   readonly release: { readonly id: string } | null;
   readonly status: 'pending' | 'succeeded' | 'failed';
   readonly error_message: string | null;
-  /** Kith extension: the outcome of the release, but `live` if it serves in spite of errors. Older agents omit it. */
-  readonly outcome?: Outcome | null;
+  /** Kith extension: the outcome of the release, but `live` if it serves in spite of errors. */
+  readonly outcome: Outcome | null;
 };
 
 export function promotionResource(view: View, promotion: Promotion): PromotionResource {
@@ -87,7 +87,7 @@ export function promotionTargets(
   return targets.map((target) => {
     const app = view.apps.get(target);
     const release = app === undefined ? undefined : releaseOf(app, promotion);
-    const { status, error } = statusOf(view, app, release);
+    const { status, error } = statusOf(app, release);
     return {
       id: uuidOf('promotion-target', `${promotion}/${target}`),
       app: { id: target },
@@ -122,7 +122,6 @@ function releaseOf(app: App, promotion: PromotionId): Release | undefined {
 }
 
 function statusOf(
-  view: View,
   app: App | undefined,
   release: Release | undefined,
 ): { status: PromotionTargetResource['status']; error: string | null } {
@@ -131,19 +130,17 @@ function statusOf(
   if (release === undefined) return { status: 'pending', error: null };
   const outcome = outcomeOf(app, release);
   // Heroku's clients read only the status.
-  const isStrict = view.safeguards.has('strict-deploys') && isUndeployed(app, release);
-  if (isStrict && outcome?.state === 'superseded') {
+  const isOpen = isUndeployed(app, release);
+  if (isOpen && outcome?.state === 'superseded') {
     // A config change keeps the code, so its release decides.
     const next = [...app.releases.values()]
       .filter(({ number, status }) => number > release.number && status === 'succeeded')
       .sort(compareReleases)[0];
-    if (next !== undefined && hasSameCode(next, release)) return statusOf(view, app, next);
+    if (next !== undefined && hasSameCode(next, release)) return statusOf(app, next);
     return { status: 'failed', error: `${release.label} was replaced before it was live` };
   }
   const status =
-    isStrict && (outcome?.state === 'pending' || outcome?.state === 'failed')
-      ? outcome.state
-      : release.status;
+    isOpen && (outcome?.state === 'pending' || outcome?.state === 'failed') ? outcome.state : release.status;
   return { status, error: status === 'failed' ? (outcome?.reason ?? null) : null };
 }
 

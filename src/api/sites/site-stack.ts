@@ -24,7 +24,7 @@ export function siteStack(view: View, links: Reports, { id, side, purpose }: Sit
   const apps = plainLine(report.apps ?? '', REASON_LENGTH_MAX).replaceAll('`', '"');
   if (report.state === 'held') return { state: 'held', reason: `The new stack is held back for ${apps}` };
   const behind = (why: string): SiteStack => ({ state: 'behind', reason: `The new stack ${why}` });
-  const [{ current }, wanted] = [rolloutOf(view, 'stack'), wantedStacks(view, [])];
+  const [{ current }, wanted] = [rolloutOf(view, 'stack'), wantedStacks(view)];
   if ('why' in wanted) return behind(`is not sent, because ${wanted.why}`);
   if (current?.edition.mark !== wanted.mark) return behind('has not left this cluster yet');
   if (!hasReached(current, id)) return behind('waits for earlier sites');

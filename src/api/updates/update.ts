@@ -17,13 +17,13 @@ export type ImageUpdateResource = TagNews & {
   readonly app: AppRef;
   readonly image: string;
   readonly digest: string;
-  /** The version that runs, as text for people. Older agents omit it. */
-  readonly version?: string;
+  /** The version that runs, as text for people. */
+  readonly version: string;
   /** Set if the image was deployed for one architecture only. */
   readonly architecture: 'amd64' | 'arm64' | null;
   readonly auto_update: boolean;
   readonly back_up_first: boolean;
-  readonly save_point?: boolean;
+  readonly save_point: boolean;
 };
 
 /** The apps that are updated together: those of a project, or a single one. */
@@ -54,8 +54,8 @@ export type RestorePointResource = {
     readonly app: AppRef;
     readonly id: string;
     readonly label: string;
-    /** The ids of the release and its slug in Heroku's API. Older agents omit them. */
-    readonly uuid?: string;
+    /** The ids of the release and its slug in Heroku's API. */
+    readonly uuid: string;
     readonly slug?: string;
     readonly image_version?: string;
   }[];
@@ -72,10 +72,10 @@ export type PointJobResource = {
 };
 
 export type UpdateInfoResource = UpdateResource & {
-  /** False while a host runs an older agent. */
+  /** Always true. */
   readonly keeps_points: boolean;
-  /** Whether any of the apps uses a volume, an add-on or a writable host folder. Older agents omit it. */
-  readonly has_data?: boolean;
+  /** Whether any of the apps uses a volume, an add-on or a writable host folder. */
+  readonly has_data: boolean;
   readonly revision: string | null;
   /** Newest first. */
   readonly points: readonly RestorePointResource[];

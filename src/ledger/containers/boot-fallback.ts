@@ -1,6 +1,6 @@
 import type { ContainerSettings } from './container-types.ts';
 
-/** Compose gives this `boot_timeout` to a service without one. Agents below format 18 would allow only a minute. */
+/** Compose gives this `boot_timeout` to a service without one. */
 export const BOOT_FALLBACK_SECONDS = 600;
 
 /** Whether `bootSeconds` came from Compose itself. Every Compose service is in a group. */

@@ -65,7 +65,7 @@ export type ContainerBody =
   | (About & {
       readonly kind: 'container.privileges';
       readonly privileges: readonly Privilege[];
-      /** Stands for `host_ports`. Agents below format 13 cannot read a list with that kind. */
+      /** Stands for `host_ports`. The stored list never has that kind. */
       readonly hasHostPorts?: true;
     })
   | (About & { readonly kind: 'container.file'; readonly path: string; readonly file: ContainerFile | null });

@@ -12,7 +12,7 @@ import {
   type ContainerCommand,
   type ContainerSettings,
 } from './container-types.ts';
-import { markedForOlderAgents } from './older-agents.ts';
+import { unmarked } from './unmarked.ts';
 
 export function updateContainer(fold: Fold, command: ContainerCommand): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
@@ -21,11 +21,8 @@ export function updateContainer(fold: Fold, command: ContainerCommand): readonly
   const before = app.containers.get(about.type);
   mustHaveRoomForFiles(app, command);
   const drafts: OpDraft[] = [];
-  const settings = markedForOlderAgents(
-    withoutNulls({ ...before?.settings, ...command.settings }),
-    command.privileges ?? before?.privileges,
-  );
-  if (textOf(settings) !== textOf(registers?.settings[0]?.value ?? {}))
+  const settings = withoutNulls({ ...before?.settings, ...command.settings });
+  if (textOf(settings) !== textOf(unmarked(registers?.settings[0]?.value ?? {})))
     drafts.push({
       parents: headsOf(registers?.settings),
       body: { kind: 'container.set', ...about, settings },

@@ -5,7 +5,7 @@ import type { FoldOp } from '../fold-op.ts';
 import { writtenBy, type Register } from '../register.ts';
 import type { Container, ContainerBody, ContainerFile, ContainerSettings } from './container-types.ts';
 import type { Privilege } from './privileges.ts';
-import { unmarked } from './older-agents.ts';
+import { unmarked } from './unmarked.ts';
 
 export type ContainerState = {
   readonly settings: Register<ContainerSettings>;

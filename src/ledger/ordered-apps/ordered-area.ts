@@ -1,6 +1,5 @@
 import { atApp, type Area } from '../area.ts';
 import type { Duty } from '../duty.ts';
-import { FORMAT_WITH_SITES } from '../format.ts';
 import { writtenBy } from '../register.ts';
 import { linksOf } from '../sites/links.ts';
 import { recordOrdered } from './decide-ordered.ts';
@@ -20,7 +19,6 @@ export const orderedArea: Area<OrderedBody, OrderedCommand> = {
       .map(({ id }): Duty => ({
         kind: 'orders',
         key: `orders/${id}`,
-        format: FORMAT_WITH_SITES,
         needsDisk: true,
         storesBlobs: true,
       })),

@@ -5,7 +5,7 @@ import { outcomeOf } from './outcome-of.ts';
 import { holdOf, standingOf } from './standing.ts';
 
 /**
- * Whether a release has yet to take over from the last live one. With `strict-deploys`, its deploy succeeds only once
+ * Whether a release has yet to take over from the last live one. Its deploy succeeds only once
  * this is false. An app that has never been live is exempt, because people add its database after the first push.
  */
 export function isUndeployed(app: App, release: Release): boolean {

@@ -2,17 +2,10 @@ import { fromValues } from '../../lib/collections/from-values.ts';
 import type { AppId, ReleaseId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
-import {
-  FORMAT_WITH_OUTCOMES,
-  FORMAT_WITH_WAYS_BACK,
-  FORMAT_WITH_FALLBACKS,
-  FORMAT_WITH_LAST_WORD,
-} from '../format.ts';
 import type { View } from '../view.ts';
 import type { Release } from '../releases/release-types.ts';
 import { outcomeOf, wantedFormation } from './outcome-of.ts';
-import { hasErrors } from './has-errors.ts';
-import { aftermathOf, holdOf } from './standing.ts';
+import { aftermathOf } from './standing.ts';
 import { retriedRelease } from './fallback.ts';
 
 const dutiesOfApps = fromValues((app: App): readonly Duty[] =>
@@ -21,12 +14,7 @@ const dutiesOfApps = fromValues((app: App): readonly Duty[] =>
     const role = id === app.canary?.release ? 'canary' : 'current';
     const release = id === null ? undefined : app.releases.get(id);
     if (release === undefined || !isLaunching(app, release)) return [];
-    return {
-      kind: 'launch',
-      key: `launch/${app.id}/${id}/${role}`,
-      format: formatFor(app, release),
-      needsDisk: true,
-    };
+    return { kind: 'launch', key: `launch/${app.id}/${id}/${role}`, needsDisk: true };
   }),
 );
 
@@ -61,10 +49,4 @@ function isWanted(app: App, release: Release): boolean {
   return (
     wantedFormation(app, release).length > 0 || (!app.destroyed && retriedRelease(app)?.id === release.id)
   );
-}
-
-function formatFor(app: App, release: Release): number {
-  if (aftermathOf(release) !== undefined) return FORMAT_WITH_LAST_WORD;
-  if (holdOf(release) !== undefined) return FORMAT_WITH_FALLBACKS;
-  return hasErrors(outcomeOf(app, release)) ? FORMAT_WITH_WAYS_BACK : FORMAT_WITH_OUTCOMES;
 }

@@ -9,7 +9,7 @@ import { currentRelease } from '../releases/current-release.ts';
 /** Older releases are on disk. */
 const RELEASES_MAX = 20;
 
-/** Whether Kith asks the app's releases for `/`. An office's safeguard covers its apps at every site. */
+/** Whether Kith asks the app's releases for `/`. An office's setting covers its apps at every site. */
 export function isChecked({ settings }: View, { ordered }: App): boolean {
   return settings.has('check-releases') || ordered?.isChecked === true;
 }
@@ -25,8 +25,7 @@ export function mustAnswer(app: App, release: Release): boolean {
 
 /** Whether errors keep visitors away from the release. That helps only if its fallback has none. */
 export function isHeldForErrors(view: View, app: App, release: Release): boolean {
-  const isStrict = view.safeguards.has('strict-deploys') || app.ordered?.isStrict === true;
-  if (!isStrict || !isChecked(view, app)) return false;
+  if (!isChecked(view, app)) return false;
   const fallback = fallbackOf(app, release);
   return fallback !== undefined && outcomeOf(app, fallback)?.cause !== 'errors' && mustAnswer(app, release);
 }

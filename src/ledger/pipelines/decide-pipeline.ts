@@ -133,7 +133,7 @@ export function createPromotion(
   if (release === undefined || release.slug === null) {
     throw refused(app, 'it has no code yet', 'Deploy it first: git push kith main');
   }
-  if (fold.view.safeguards.has('strict-deploys')) mustNotHaveFailed(app, release);
+  mustNotHaveFailed(app, release);
   if (targets.length === 0) {
     throw refused(
       app,

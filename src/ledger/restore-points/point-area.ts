@@ -1,7 +1,6 @@
 import { fromValues } from '../../lib/collections/from-values.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Area } from '../area.ts';
-import { FORMAT_WITH_PROJECTS } from '../format.ts';
 import { writtenBy } from '../register.ts';
 import { advanceJob, forgetPoint, settlePoint, startJob } from './decide-points.ts';
 import { pointBodies } from './point-bodies.ts';
@@ -38,7 +37,6 @@ export const pointArea: Area<PointBody, PointCommand> = {
       return {
         kind: 'point',
         key: `point/${job.id}`,
-        format: FORMAT_WITH_PROJECTS,
         needsDisk: true,
         ...(host !== undefined && { host }),
       };

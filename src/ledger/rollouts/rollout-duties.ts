@@ -1,5 +1,4 @@
 import type { Duty } from '../duty.ts';
-import { FORMAT_WITH_PATCHES, FORMAT_WITH_SITES } from '../format.ts';
 import { linksOf } from '../sites/links.ts';
 import type { View } from '../view.ts';
 import { allRollouts, appSites, planOf } from './rollouts.ts';
@@ -9,7 +8,6 @@ export function rolloutDuties(view: View): readonly Duty[] {
   const duty = (kind: Duty['kind'], subject: string): Duty => ({
     kind,
     key: `${kind}/${subject}`,
-    format: kind === 'site-stack' || subject === 'stack' ? FORMAT_WITH_PATCHES : FORMAT_WITH_SITES,
     needsDisk: true,
   });
   return [

@@ -1,6 +1,4 @@
 /* Keeps the ledger's record of what is still open about a live release. */
-import { FORMAT_WITH_LAST_WORD } from '../../ledger/format.ts';
-import { haveUpgraded } from '../../upgraded.ts';
 import { AFTERMATH_MS } from '../limits.ts';
 import { wantedFormation } from '../../ledger/outcomes/outcome-of.ts';
 import type { Aftermath, Warning } from '../../ledger/outcomes/outcome-types.ts';
@@ -21,10 +19,8 @@ export type Findings = {
 };
 
 /** Only a release that can be rolled back gets one. */
-export function hasAftermath({ app, release, peers }: AnswerSight): boolean {
-  return (
-    release.id === app.current && release.fallback !== undefined && haveUpgraded(peers, FORMAT_WITH_LAST_WORD)
-  );
+export function hasAftermath({ app, release }: AnswerSight): boolean {
+  return release.id === app.current && release.fallback !== undefined;
 }
 
 /** The next record, or undefined if the ledger is up to date. */

@@ -10,7 +10,6 @@ import { LONG_START_MS } from '../../dynos/life/timeouts.ts';
 import type { DynoId, PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { FORMAT_WITH_WAYS_BACK } from '../../ledger/format.ts';
 import { hasAnswered, isChecked, mustAnswer, servesWeb } from '../../ledger/outcomes/must-answer.ts';
 import { outcomeOf } from '../../ledger/outcomes/outcome-of.ts';
 import type { Failure, Warning } from '../../ledger/outcomes/outcome-types.ts';
@@ -18,7 +17,6 @@ import type { Release } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { pageOf, publicPage } from '../../monitoring/metrics/visits/page-of.ts';
 import type { Step } from '../../step.ts';
-import { haveUpgraded } from '../../upgraded.ts';
 import {
   brokenPages,
   brokenStatus,
@@ -129,7 +127,8 @@ export function stepAnswers(
 ): Step<Answers, Question> {
   const { view, app, release, peers } = sight;
   const heard = replies.reduce((known, reply) => withReply(known, reply, sight, now), before);
-  if (isPaused(sight) || !isJudged(sight)) return { state: { ...heard, errors: null }, effects: [] };
+  if (isPaused(sight) || !servesWeb(sight.app, sight.release))
+    return { state: { ...heard, errors: null }, effects: [] };
   const up = liveDynos(app, peers).filter(({ type, phase }) => type === 'web' && phase === 'up');
   const own = up.filter((dyno) => dyno.release === release.id);
   const routed = withoutStandbys(view, app, up);
@@ -168,7 +167,7 @@ export function stepAnswers(
 export function judgeAnswers(answers: Answers, sight: AnswerSight, now: number): Verdict {
   const { app, release, steadyMs } = sight;
   const { asks, errors, visits } = answers;
-  if (!isJudged(sight)) return { tag: 'sound' };
+  if (!servesWeb(sight.app, sight.release)) return { tag: 'sound' };
   const cause = outcomeOf(app, release)?.cause;
   if (cause === 'errors' && !wantsAnswer(answers, sight)) return { tag: 'sound' };
   // Only a release that is tried again can fail for its errors a second time.
@@ -238,7 +237,7 @@ export function pagesWarning({ visits }: Answers, hasTold: boolean): Warning | n
 
 /** Whether more evidence could matter. */
 export function isUnproven(answers: Answers, sight: AnswerSight): boolean {
-  return isJudged(sight) && (wantsAsk(answers, sight) || wantsVisits(answers, sight));
+  return servesWeb(sight.app, sight.release) && (wantsAsk(answers, sight) || wantsVisits(answers, sight));
 }
 
 /** Whether only a visit can bring new evidence. */
@@ -249,11 +248,6 @@ export function awaitsVisitors(answers: Answers, sight: AnswerSight): boolean {
 /** The data may be halfway through a migration. But maintenance must not let code in that is known to fail. */
 function isPaused({ app, release }: AnswerSight): boolean {
   return app.maintenance && !hasFailedForErrors(app, release);
-}
-
-/** An older agent would take such a failure for a crash. */
-function isJudged({ app, release, peers }: AnswerSight): boolean {
-  return servesWeb(app, release) && haveUpgraded(peers, FORMAT_WITH_WAYS_BACK);
 }
 
 function wantsAnswer(answers: Answers, { view, app }: AnswerSight): boolean {

@@ -10,11 +10,9 @@
  */
 import type { AppId, PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import { FORMAT_WITH_JOB_HOSTS } from '../../ledger/format.ts';
 import { dataHosts } from '../../ledger/restore-points/data-hosts.ts';
 import type { PointJob } from '../../ledger/restore-points/point-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { haveUpgraded } from '../../upgraded.ts';
 
 export type JobSight = { readonly view: View; readonly self: PeerId; readonly peers: readonly PeerStatus[] };
 
@@ -23,7 +21,7 @@ export function mayWork({ view, self, peers }: JobSight, job: PointJob): boolean
   const [first] = hosts;
   if (!areAlive(peers, hosts)) return false;
   const isSound = peers.find(({ peer }) => peer === first)?.facts?.disk?.trouble === undefined;
-  if (first !== undefined && first !== self && isSound && takesItsDuties(peers, first)) return false;
+  if (first !== undefined && first !== self && isSound && areAlive(peers, [first])) return false;
   if (job.to === null) return true;
   const lead = leadOf(peers);
   // Both halves may reach a database outside the cluster.
@@ -37,16 +35,11 @@ export function mayGiveUp(sight: JobSight, job: PointJob): boolean {
   return job.to === null || leadOf(peers) > 0 || (dataHosts(view, job)[0] ?? job.peer ?? self) === self;
 }
 
-/** An older agent would not know that a duty names its host. */
-export function takesItsDuties(peers: readonly PeerStatus[], host: PeerId): boolean {
-  return haveUpgraded(peers, FORMAT_WITH_JOB_HOSTS) && areAlive(peers, [host]);
-}
-
 export function reachesServers(view: View, peers: readonly PeerStatus[], servers: readonly AppId[]): boolean {
   return areAlive(peers, dataHosts(view, { servers, apps: [], caches: [] }));
 }
 
-function areAlive(peers: readonly PeerStatus[], hosts: readonly PeerId[]): boolean {
+export function areAlive(peers: readonly PeerStatus[], hosts: readonly PeerId[]): boolean {
   return hosts.every((host) => peers.some(({ peer, verdict }) => peer === host && verdict === 'alive'));
 }
 

@@ -11,7 +11,6 @@ import { shortBackupId } from '../../ledger/backups/describe-backup.ts';
 import { storedBackups, type StoredBackup } from '../../ledger/backups/stored-backups.ts';
 import { networkModeOf } from '../../ledger/containers/network-mode.ts';
 import { privilegesOf } from '../../ledger/containers/privileges.ts';
-import { FORMAT_WITH_PRIVILEGES, FORMAT_WITH_WAYS_BACK } from '../../ledger/format.ts';
 import { checksOf } from '../../ledger/health-checks/checks-of.ts';
 import { errorsOfTrial, isOnTrial, releaseOfTrial, isUpdateHeld } from '../../ledger/images/image-trial.ts';
 import type { ImageTrial } from '../../ledger/images/image-types.ts';
@@ -30,7 +29,6 @@ import { outsideDatabase, type VarOpener } from './outside-database.ts';
 import { mayHaveData, othersOf, savedData, whyNotReturn } from './return-guards.ts';
 import type { RestorePoint } from '../../ledger/restore-points/point-types.ts';
 import { findPoint } from '../../ledger/restore-points/points.ts';
-import { haveUpgraded } from '../../upgraded.ts';
 import { longStarts } from '../dynos/long-starts.ts';
 import { isExcused } from '../../ledger/outcomes/fallback.ts';
 
@@ -43,13 +41,6 @@ type Sight = {
 };
 
 const OLD_HAS_RUN = 'Dynos of the old image have kept running';
-
-/** An older agent would neither record that the image has served, nor stop it for a restore. */
-export function canJudgeUpdates(peers: readonly PeerStatus[]): boolean {
-  return peers.every(
-    ({ facts }) => facts?.runtime !== 'docker' || (facts.format ?? 1) >= FORMAT_WITH_PRIVILEGES,
-  );
-}
 
 /**
  * Whether the update may have accepted writes on this host. A dyno with neither a port nor a check is up as soon as it
@@ -108,7 +99,7 @@ export function judgeUpdate(
       notes: [`${release.label} answers with errors: ${errors}`],
     });
   if (!isOnTrial(app)) return null;
-  if (!canJudgeUpdates(peers) || sight.ageMs > UPDATE_AGE_MS_MAX.undo) return { ...trial, state: 'kept' };
+  if (sight.ageMs > UPDATE_AGE_MS_MAX.undo) return { ...trial, state: 'kept' };
   const running = runningDynos(app, peers);
   const dynos = running
     .filter((dyno) => dyno.release === release.id)
@@ -165,7 +156,6 @@ function judgeErrors(
 ): ImageTrial | null {
   if (!isInTouch(view, app, peers)) return null;
   const stay = (why: string): ImageTrial => ({ ...trial, notes: [...trial.notes, why] });
-  if (!haveUpgraded(peers, FORMAT_WITH_WAYS_BACK)) return stay('A host runs an older agent');
   const outside = outsideNote(view, app, trial, opener);
   if (outside !== null) return stay(outside);
   if (mayHaveData(view, app)) return stay(`It may have changed the data. ${wayBackHint(app, trial)}`);

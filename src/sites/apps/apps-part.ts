@@ -20,7 +20,7 @@ export type AppOrder = AppSettings & {
   readonly config: Readonly<Record<string, string>>;
   /** Stands for the site's own vars, if it has any. Its report repeats this, to show that they have arrived. */
   readonly varsMark?: string | undefined;
-  /** How often an admin has retried the rollout. Older offices omit it. */
+  /** How often an admin has retried the rollout. */
   readonly retries?: number | undefined;
   /** A cron expression for the times at which the site may switch. */
   readonly at: string | null;
@@ -46,7 +46,6 @@ export type AppReport = Pick<AppOrder, 'app' | 'version' | 'release' | 'varsMark
   readonly running: string | null;
   /**
    * `own`: see `own-code.ts`. `stuck`: this order has failed, and the site does not go back unasked.
-   * Older sites omit it. They make a whole release of every order.
    */
   readonly code?: (typeof CODES)[number] | undefined;
   readonly reason: string | null;

@@ -149,7 +149,7 @@ export function givenUp(
   // The code stays, so it must keep its rules and mounts.
   const stays = { ...change, stage: 'failed', later: [], fallback: null } as const;
   if (target?.slug == null) return advanced(app, stays);
-  // Only the office's safeguard counts, so that old and new sites of one chain act alike.
+  // The office decides, so that all sites of one chain act alike.
   if (app.ordered.isStrict === true && app.current !== target.id && endangersData(app, target))
     return advanced(app, { ...stays, previous: null }, { stuck: deployed.request ?? '' });
   const keys = withoutAddonVars(view, app, [...deployed.vars, ...fallback.owned.vars]);

@@ -30,8 +30,7 @@ function* storedData(view: View, { volumes, shares, attachments }: App): Generat
     `files in the volume "${name}" at ${path}: a site's volume starts empty`;
   for (const { name, mount } of volumes.values()) if (mount !== null) yield files(name, mount.path);
   for (const { mount, links = [] } of volumes.values())
-    for (const link of mount === null ? [] : links)
-      yield `rows in ${link}: each site starts a new database, and loses it at each restart if its Kith is older than 0.15.0`;
+    for (const link of mount === null ? [] : links) yield `rows in ${link}: each site starts a new database`;
   for (const { owner, volume, path } of shares.values()) {
     const name = view.apps.get(owner)?.volumes.get(volume)?.name;
     if (name !== undefined) yield files(name, path);

@@ -51,12 +51,8 @@ export function keepsOwnCode(app: App, order: AppOrder, open: Open): boolean {
   const hasSameLabel = adoption?.news == null && officeLabelsOf(app, own.replaced).includes(order.release);
   if (!hasSameLabel && !hasCode(own.replaced, slug)) return false;
   const news = changedVars(app, own, order, owned.vars, open);
-  // An older office does not count its retries, and an older site did not record the count.
-  const isRetry =
-    order.retries === undefined
-      ? Object.keys(news).length === 0
-      : order.retries !== (attempt?.retries ?? order.retries);
-  if (isRetry) return false;
+  // A stored attempt may lack the count.
+  if (order.retries !== (attempt?.retries ?? order.retries)) return false;
   const others = Object.entries(order.config).filter(([key]) => !Object.hasOwn(news, key));
   return !runsAlready(app, slug, Object.fromEntries(others), open);
 }

@@ -42,8 +42,6 @@ export type AppSight = {
   readonly order: AppOrder | null;
   readonly all: AppsOrder;
   readonly hosts: HostCount;
-  /** Whether all hosts have `FORMAT_WITH_SITE_REPAIRS`. An older one would not find an adopted app. */
-  readonly hasUpgraded: boolean;
   /** For a plan, why the trial has failed. For a report, any recent trouble of a dyno or database. */
   readonly whyCrashing: (app: App) => string | null;
   readonly lacksFiles: (app: App, shipment: Shipment) => boolean;
@@ -96,7 +94,7 @@ export function windowOf(app: OrderedApp, { at }: AppOrder): string | null {
     : at;
 }
 
-function create({ view, site, source, all, hasUpgraded }: AppSight, order: AppOrder): AppStep {
+function create({ view, site, source, all }: AppSight, order: AppOrder): AppStep {
   const { name } = order;
   const [last] = [...view.apps.values()]
     .filter(({ ordered }) => ordered?.source === source)
@@ -107,9 +105,7 @@ function create({ view, site, source, all, hasUpgraded }: AppSight, order: AppOr
     const why = whyTaken(view, site, all, app);
     if (why !== null && app.name === name) return hold('failed', why);
     if (why !== null || !isOrdered(app)) continue;
-    return hasUpgraded
-      ? { do: 'adopt', app, order, site }
-      : hold('failed', `To adopt the site's app "${app.name}", first upgrade Kith on all of its hosts`);
+    return { do: 'adopt', app, order, site };
   }
   return write({ type: 'app.create', app: localIdOf(view, source), name, fallbackName: name });
 }
@@ -189,8 +185,8 @@ function judge(sight: AppSight, app: OrderedApp, { stage, request, fallback }: A
 }
 
 /** Records what the site must know without the order at hand. */
-function noteOffice({ view, order, all, hasUpgraded }: AppSight, app: OrderedApp): AppStep | null {
-  if (order === null || !hasUpgraded) return null;
+function noteOffice({ view, order, all }: AppSight, app: OrderedApp): AppStep | null {
+  if (order === null) return null;
   if (order.name !== (app.ordered.name ?? app.name)) return write(recorded(app, { name: order.name }));
   const isStrict = all.strict === true;
   if (isStrict !== (app.ordered.isStrict ?? false)) return write(recorded(app, { isStrict }));

@@ -14,8 +14,6 @@ import type { FrozenApp } from '../apps/app-settings.ts';
 import { freezeApp, whyNotForSites } from '../apps/freeze-app.ts';
 import { closingType } from './closing.ts';
 import type { AppId } from '../../ids.ts';
-import { FORMAT_WITH_SITE_REPAIRS } from '../../ledger/format.ts';
-import { haveUpgraded } from '../../upgraded.ts';
 import { returnOf } from './returns.ts';
 import { intendedRelease } from '../../ledger/releases/current-release.ts';
 import { wantedStacks } from '../stacks/office-stacks.ts';
@@ -49,8 +47,8 @@ export type Wanted = Source | Withheld;
 /** What the sites should get. Only a return leaves while it has failed at the office, or is still being tried there. */
 export function wantedAtSites(view: View, peers: readonly PeerStatus[], subject: Subject): Wanted {
   const plan = planOf(view, subject);
-  if (subject === 'stack') return wantedStacks(view, peers);
-  if (subject !== 'kith') return wantedApp(view, peers, subject);
+  if (subject === 'stack') return wantedStacks(view);
+  if (subject !== 'kith') return wantedApp(view, subject);
   const { upgrade: target } = view;
   const { state, hosts } = upgradeResource(view, peers);
   if (target === null || state !== 'done' || !hosts.some(({ version }) => version === target.version))
@@ -71,15 +69,13 @@ export function sourceOfApp(view: View, id: AppId): AppSource | Withheld {
   return { tag: 'app', label, mark: markOf({ release, slug, frozen }, attempt), app, release, slug, frozen };
 }
 
-function wantedApp(view: View, peers: readonly PeerStatus[], id: AppId): Wanted {
+function wantedApp(view: View, id: AppId): Wanted {
   const source = sourceOfApp(view, id);
   if ('why' in source) return source;
   const { app, release, label, frozen } = source;
   const sent = rolloutOf(view, id).current?.edition;
   if (sent?.returnsTo !== undefined && sent.mark === source.mark) return source;
-  const back = haveUpgraded(peers, FORMAT_WITH_SITE_REPAIRS)
-    ? returnOf(app, rolloutOf(view, id), frozen)
-    : null;
+  const back = returnOf(app, rolloutOf(view, id), frozen);
   if (back !== null && closingType(view, id, back.frozen) === undefined)
     return { ...source, ...back, mark: markOf({ ...source, ...back }, planOf(view, id).attempt) };
   const type = closingType(view, id, frozen);

@@ -2,15 +2,12 @@
  * An office's stacks go to its sites as the subject `stack`, in the waves of the apps (../rollouts/waves.ts).
  * That rollout has no settings and never halts: it waits while a site holds the image back, and goes on by itself.
  */
-import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { digest } from '../../ledger/codec.ts';
-import { FORMAT_WITH_PATCHES } from '../../ledger/format.ts';
 import type { Rollout } from '../../ledger/rollouts/rollout-types.ts';
 import { appSites, editionFor, planOf, rolloutOf, sendsStacks } from '../../ledger/rollouts/rollouts.ts';
 import type { SiteId } from '../../ledger/sites/site-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { isKithServer } from '../../lib/databases/servers.ts';
-import { haveUpgraded } from '../../upgraded.ts';
 import type { SiteSight, Standing } from '../rollouts/waves.ts';
 import { appsBehindStack } from './site-stacks.ts';
 import { STACK_PART, type StackOrderPart, type StackReport } from './stack-part.ts';
@@ -27,8 +24,7 @@ type WantedStacks =
     };
 
 /** The images leave once the office's databases, and the apps that it sends to sites, run on them. */
-export function wantedStacks(view: View, peers: readonly PeerStatus[]): WantedStacks {
-  if (!haveUpgraded(peers, FORMAT_WITH_PATCHES)) return { tag: 'unproven', why: 'a host runs an older Kith' };
+export function wantedStacks(view: View): WantedStacks {
   const proving = [...view.apps.values()].filter((app) => isKithServer(app) || planOf(view, app.id).isOn);
   const behind = appsBehindStack(view, proving);
   if (behind !== null)
@@ -51,7 +47,7 @@ export function orderedStacks(view: View, site: SiteId): StackOrderPart {
   };
 }
 
-/** A site that takes no stacks, such as an older one, can neither vouch for an image nor delay it. */
+/** A site that takes no stacks can neither vouch for an image nor delay it. */
 export function stackSights(
   view: View,
   links: Pick<SiteLinks, 'contact' | 'reportOf'>,

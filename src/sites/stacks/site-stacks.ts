@@ -29,8 +29,8 @@ export function dateOf({ madeAt, setAt, checkedAt = 0 }: Stack): number {
 }
 
 /**
- * Whether this cluster leaves it to an office to ask apt for that stack. It does not if the office lacks the safeguard
- * `patch-stacks`, or an image for this architecture.
+ * Whether this cluster leaves it to an office to ask apt for that stack. It does not if the office has turned off
+ * `patch-stacks`, or lacks an image for this architecture.
  */
 export function getsStackFromOffice(view: View, links: Pick<SiteLinks, 'orderOf'>, key: string): boolean {
   return linksOf(view).some(({ id, side, purpose }) => {
@@ -88,7 +88,7 @@ export function reportStacks(view: View, order: StackOrderPart | null, now: numb
   if (order?.keys.some((key) => usesStack(view, key)) !== true) return { ...plain, state: 'unused' };
   if (dueStacks(view, order, now).length > 0) return { ...plain, state: 'preparing' };
   const behind = appsBehindStack(view, [...view.apps.values()]);
-  // Without the safeguard no restart is planned, so other sites must not wait for one.
+  // Without `patch-stacks` no restart is planned, so other sites must not wait for one.
   return behind === null || (behind.state === 'waiting' && !view.settings.has('patch-stacks'))
     ? { ...plain, state: 'live' }
     : { ...plain, ...behind };

@@ -35,7 +35,7 @@ const lookAt = (
     of,
     made,
     verdictOn(
-      releaseResource(of, made, () => '', true),
+      releaseResource(of, made, () => ''),
       [],
     ),
     dynos,

@@ -238,7 +238,6 @@ function sightAt(site: TestSite, order: ReturnType<typeof orderOf>): Parameters<
     source: app,
     order,
     all: { apps: [order] },
-    hasUpgraded: true,
     hosts: { alive: 1, all: 1, away: [] },
     whyCrashing: () => null,
     lacksFiles: () => false,
