@@ -111,6 +111,6 @@ serve_site() {
   [ -d "$1" ] || fail "static.json sets root to \"$1\", but there is no such folder."
   title "Serving \"$1\""
   mkdir -p .kith/static
-  cp "$(dirname "${BASH_SOURCE[0]}")"/node-site/*.mjs .kith/static/
+  cp "$(dirname "${BASH_SOURCE[0]}")"/{node-site/*.mjs,mime.types} .kith/static/
   own_node -e 'const [root, fallback] = process.argv.slice(1); console.log(JSON.stringify({ root, fallback }))' "$@" >.kith/static/made.json
 }

@@ -1,13 +1,10 @@
-// Reads JSON that may have a byte order mark (Windows editors) or be in UTF-16 (PowerShell's `>`).
+// Reads a JSON file.
 // When run as a script with a file's path, prints what is wrong with the file.
 const { readFileSync } = require('node:fs');
 
 /** @throws {SyntaxError} with the number of the invalid line */
 exports.readJson = (file) => {
-  const bytes = readFileSync(file);
-  const text = bytes
-    .toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8')
-    .replace(/^\uFEFF/, '');
+  const text = new TextDecoder().decode(readFileSync(file));
   try {
     return JSON.parse(text);
   } catch (cause) {

@@ -1,4 +1,4 @@
-import { isGarbled } from '../../src/lib/text/decode-text.ts';
+import { isGarbled } from '../../src/lib/text/is-garbled.ts';
 import { patchConfig, type ConfigVars } from '../lib/deploys/config-vars.ts';
 import { EditedFile } from '../lib/edited-file.ts';
 import { envLine, parseEnvFile } from '../lib/deploys/env-file.ts';

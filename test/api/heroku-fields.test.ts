@@ -98,10 +98,6 @@ async function apps({ api, takes, refuses }: Story) {
     '/apps/store/features/ID',
   );
 
-  const open = { name: 'open', internal_routing: true };
-  await takes('POST /teams/apps', open, open, '/apps/ID', ['internal_routing']);
-  expect(appNamed(api, 'open').routing.has('allow')).toBe(false);
-  await api.call('PATCH', '/kith/cluster', { safeguards: { 'strict-builds': true } });
   const inner = { name: 'inner', internal_routing: true };
   await takes(
     'POST /teams/apps',

@@ -7,7 +7,6 @@ import { at, startApi, type Harness } from './harness.ts';
 import { SLUG } from './slug.ts';
 import type { DynoFact } from '../../src/facts.ts';
 import type { BlobId } from '../../src/ids.ts';
-import { FORMAT_WITH_LAST_WORD } from '../../src/ledger/format.ts';
 import { FakeStack } from './fake-stack.ts';
 
 test("shows an uploaded stack with its size, its peers and the Docker Engine's state", async () => {
@@ -129,19 +128,14 @@ test('a database server changes its stack only upwards, and only for pg:upgrade'
   expect(await choose('debian-13')).toBe(200);
 });
 
-test('new apps and their uploaded slugs get debian-13 once the safeguard is on', async () => {
+test('new apps and their uploaded slugs get debian-13', async () => {
   await using api = await withDebian13();
   api.localPeer.statuses.length = 0;
   api.localPeer.announce({ runtime: 'docker', arch: 'x64', stacks: ['debian-13'] });
   const create = async (body: object) =>
     at((await api.call('POST', '/apps', body)).body, 'build_stack', 'name');
-  expect(await create({ name: 'old' })).toBe('heroku-24');
-  api.localPeer.write(
-    { type: 'safeguard.set', changes: { 'newest-stack': true } },
-    { user: 'kith', request: null },
-  );
   expect(await create({ name: 'blog' })).toBe('debian-13');
-  expect(await create({ stack: 'heroku-24' })).toBe('heroku-24');
+  expect(await create({ name: 'old', stack: 'heroku-24' })).toBe('heroku-24');
   expect((await api.call('GET', '/stacks')).body).toMatchObject([{ default: false }, { default: true }]);
   const upload = async (app: string) =>
     at(
@@ -154,7 +148,6 @@ test('new apps and their uploaded slugs get debian-13 once the safeguard is on',
 
 test('tells a stack that a user named from a preset one', async () => {
   await using api = await withDebian13();
-  await api.call('PATCH', '/kith/cluster', { safeguards: { 'newest-stack': true } });
   const stacks = { plain: null, later: null, former: 'heroku-22', newest: 'debian-13' };
   for (const [name, stack] of Object.entries(stacks)) await api.call('POST', '/apps', { name, stack });
   await api.call('PATCH', '/apps/later', { build_stack: 'debian-13' });
@@ -207,7 +200,6 @@ async function movedApp(api: Harness) {
     api.localPeer.statuses.length = 0;
     api.localPeer.announce({
       runtime: 'docker',
-      format: FORMAT_WITH_LAST_WORD,
       blobs: [FORMER!.id],
       dynos: [dyno as DynoFact],
       ...more,
@@ -246,8 +238,6 @@ test('a hold is refused with its reason if there is no stack to go back to', asy
     const { status, body } = await api.call('PUT', '/kith/apps/blog/stack-hold');
     return `${status} ${at(body, 'message')}`;
   };
-  runOn(CURRENT!.id, { format: FORMAT_WITH_LAST_WORD - 1 });
-  expect(await refusal()).toMatch(/^409 .*older agent/);
   runOn(CURRENT!.id, { blobs: [] });
   expect(await refusal()).toMatch(/^409 .*no host that is up has that image/);
   stand({ proven: CURRENT });

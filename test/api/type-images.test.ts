@@ -19,7 +19,7 @@ async function start() {
   onTestFinished(async () => await api[Symbol.asyncDispose]());
   const app = await api.deployedApp('blog');
   const current = () => mustFindRelease(mustFindApp(api.localPeer.view(), app), 'current');
-  const release = (digits: Record<string, string | null>, olderAgent: string | null = null) => {
+  const release = (digits: Record<string, string | null>) => {
     const changes = Object.entries(digits).map(([type, digit]) => ({
       type: type as ProcessType,
       to:
@@ -28,7 +28,7 @@ async function start() {
           : { image: { id: idOf(digit), bytes: 1, arch: 'x64', layers: [] }, command: '[]' },
     }));
     api.localPeer.write(
-      { type: 'registry.release', app, changes, olderAgent },
+      { type: 'registry.release', app, changes },
       { user: 'ann@example.com', request: null },
     );
     return current().slug ?? SLUG;
@@ -96,11 +96,4 @@ test('a one-off dyno gets the image of its command or type, or else that of web'
   expect(slugForCommand(slug, 'clock', 'run').id).toBe(idOf('b'));
   expect(slugForCommand(slug, 'sh', 'clock').id).toBe(idOf('b'));
   expect(slugForCommand(slug, 'sh', 'constructor')).toMatchObject({ id: idOf('a'), arch: 'x64' });
-});
-
-test('older agents get only slugs with one image', async () => {
-  const { release } = await start();
-  expect(release({ web: 'a', worker: 'a' }, 'attic').arch).toBe('x64');
-  expect(() => release({ worker: 'b' }, 'attic')).toThrow('"attic" runs an older agent');
-  expect(release({ worker: 'b' }).arch).toBe('per-type');
 });

@@ -31,11 +31,9 @@ import { tempDir } from '../helpers/temp-dir.ts';
 const SCRATCH =
   'FROM scratch\nARG COLOUR=red\nLABEL colour=$COLOUR\nCOPY hello /hello\nCOPY . /app\nCMD ["/hello", "world"]\n';
 
-const OLDER_APP = {
-  followsDocker: false,
-  builder: 'as-needed' as const,
+const CLASSIC = {
+  builder: 'classic' as const,
   workDir: '',
-  guardsImages: false,
   usesExposedPort: false,
   ownPort: null,
   containers: new Map(),
@@ -88,7 +86,8 @@ async function build(
     bundle: null,
   };
   const ref = await makeImage({
-    ...OLDER_APP,
+    ...CLASSIC,
+    ...(/--(?:mount|chmod)=/.test(files['Dockerfile'] ?? '') && { builder: 'buildkit' }),
     engine,
     plan,
     request,
@@ -225,7 +224,7 @@ test('a Dockerfile build stops when aborted', async () => {
   expect((failed as Error).name).toBe('TimeoutError');
 });
 
-test('uses BuildKit if the Dockerfile needs it, and reports its output and failures', async () => {
+test("reports BuildKit's output and failures", async () => {
   await using dir = await tempDir('kith-image-');
   const salt = randomUUID();
   const blobs = new FileBlobs(dir.path);
@@ -235,7 +234,6 @@ test('uses BuildKit if the Dockerfile needs it, and reports its output and failu
     hello: salt,
   };
   const { ref, output } = await build(dir.path, files, blobs);
-  expect(output).toContain('"ARG TARGETARCH" needs BuildKit');
   expect(output).toContain('COPY --chmod=755 hello /hello');
   expect(output).not.toContain('[internal]');
   expect(ref.processTypes).toEqual({ web: '["/hello"]' });
@@ -291,7 +289,7 @@ test('a BuildKit build stops when aborted', async () => {
 test('fails with a reason and a hint if there is no Engine', async () => {
   await using dir = await tempDir('kith-image-');
   const withoutEngine = makeImage({
-    ...OLDER_APP,
+    ...CLASSIC,
     engine: null,
     plan: { contextDir: '.', dockerfile: 'Dockerfile', args: {}, run: null, release: null, main: 'web' },
     request: { app: APP } as BuildRequest,

@@ -114,8 +114,6 @@ async function build(
     recordPath: join(dir.path, 'layers.json'),
     history,
     builder: 'buildkit',
-    followsDocker: true,
-    guardsImages: true,
     usesExposedPort: true,
     ownPort: null,
     containers: new Map(),
@@ -231,14 +229,9 @@ RUN head -c 400000000 /dev/zero | tail -c 400000000 >/dev/null`;
   for (const line of ['blocked', 'nameserver 127.0.0.11', 'Seccomp:\t2', 'CapBnd:\t00000000a80425fb'])
     expect(lines, output).toContain(line);
   expect(output).toContain('may use 300 MiB');
-  const control = await build(text, { builder: 'as-needed' });
-  expect(control.lines, control.output).toEqual(
-    expect.arrayContaining(['reached', '-----> Build succeeded!']),
-  );
-  expect(control.output).toContain('no memory limit and no firewall');
 });
 
-test.each(['buildkit', 'classic', 'as-needed'] as const)(
+test.each(['buildkit', 'classic'] as const)(
   'a personal login serves only its user and its registry (%s)',
   async (builder) => {
     using own = await privateRegistry();
@@ -281,7 +274,7 @@ test.each(['buildkit', 'classic'] as const)(
   },
 );
 
-test("the host's builders refuse the image of another app, by any name", async () => {
+test('the classic builder refuses the image of another app, by any name', async () => {
   const other = { builder: 'classic', request: { app: randomUUID() } as BuildRequest } as const;
   await build(`FROM ${base}\nRUN echo sesame >/key\n`, other);
   const name = `kith/build:${engine.owner}.${other.request.app}`;
@@ -294,28 +287,22 @@ test("the host's builders refuse the image of another app, by any name", async (
     [`ARG A=docker.io/${name}\nFROM $A`, 'classic'],
     [`FROM sha256:${id}`, 'classic'],
     [`FROM ${triggering}`, 'classic'],
-    [`# syntax=${name}\nFROM ${base}\nCOPY --chmod=644 Dockerfile /`, 'as-needed'],
     [copy(id.slice(0, 12)), 'classic'],
     [copy(`${id.slice(0, 4)}\\\n${id.slice(4, 10)}`), 'classic'],
-    [`${copy(name)}\nCOPY --chmod=644 Dockerfile /`, 'as-needed'],
   ] as const) {
     const { output } = await build(`${start}\nRUN cat /key`, { builder });
     expect.soft(output, start).toContain('may belong to another app');
     expect.soft(output, start).not.toContain('sesame');
   }
   await engine.docker.getImage(triggering).remove();
-  const warned = await build(`FROM ${name}\nRUN cat /key`, { builder: 'classic', guardsImages: false });
-  expect(warned.output).toMatch(/may belong to another app.*sesame.*Build succeeded/s);
   const { Id: baseId } = await engine.docker.getImage(base).inspect();
   const own = `FROM ${baseId} AS db\nFROM ${name}\nCOPY --from=db /www /www\nRUN cat /key`;
   expect((await build(own, other)).lines).toContain('sesame');
 });
 
-test('an image name that Kith cannot work out is refused only if images may hold config vars', async () => {
+test('an image name that Kith cannot work out is refused', async () => {
   const text = `ARG A=${base}\nFROM \${A%x}`;
   expect((await build(text, { builder: 'classic' })).output).toContain('may belong to another app');
-  const older = await build(text, { builder: 'classic', guardsImages: false });
-  expect(older.output).toContain('This push will fail once');
 });
 
 test('a host that cannot confine BuildKit says so, and uses only the classic builder', async () => {

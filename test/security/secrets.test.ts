@@ -150,9 +150,7 @@ test(
     expect(said).not.toContain('REACHED');
     expect(said).not.toContain(VALUE);
     // Kith sets these for the buildpacks. No other setting of the agent may arrive.
-    expect(said).not.toMatch(
-      /KITH_(?!(?:BUILD_NODE|HAS_WEB|KEEPS_DEFAULTS|NODE_UPDATES|STRICT_BUILD|WEB_BEFORE)=)/,
-    );
+    expect(said).not.toMatch(/KITH_(?!(?:BUILD_NODE|HAS_WEB|NODE_UPDATES|STRICT_BUILD|WEB_BEFORE)=)/);
   },
 );
 

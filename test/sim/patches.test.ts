@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import type { AppId, ProcessType, VolumeId } from '../../src/ids.ts';
 import { formerStackImages, imagesToReturnTo } from '../../src/ledger/cluster/stack-image.ts';
-import { FORMAT_WITH_PATCHES } from '../../src/ledger/format.ts';
 import { isOverdue, isStopHour } from '../../src/peer/patches/when-to-stop.ts';
 import { emptyFold } from '../../src/ledger/fold.ts';
 import { FailoverStage, KINDS } from './failover-stage.ts';
@@ -119,7 +118,7 @@ test('an agent that restarts during a trial keeps visitors away from the new dyn
   expect([...patches.visited]).toEqual(['first']);
 });
 
-test('without the safeguard only a restart brings an image, with the same protection', () => {
+test('without the setting only a restart brings an image, with the same protection', () => {
   const { stage, patches, id } = shop(1, 1, false);
   patches.publish('errors');
   stage.run(5 * MINUTE);
@@ -310,15 +309,6 @@ test('a takeover does not wait for an image that its host lacks', () => {
   host.crash('power-off');
   stage.run(MINUTE);
   expect(patches.starts).toContain('web.1 first');
-});
-
-test('no dyno cycles while a host runs an older agent', () => {
-  const { stage, patches } = shop(2);
-  stage.peer(1).format = FORMAT_WITH_PATCHES - 1;
-  reboot(stage, 'agent-down');
-  patches.publish('second');
-  stage.run(3 * MINUTE);
-  expect(patches.starts).toEqual([]);
 });
 
 test("a dyno that has to stop waits for the policy's hour, and for a one-off dyno", () => {

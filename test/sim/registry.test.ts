@@ -13,7 +13,7 @@ function tag(app: AppId, name: string, digit: string): Command {
 
 function release(app: AppId, type: string, digit: string): Command {
   const to = { image: { ...blob(digit), arch: 'x64', layers: [] }, command: '[]' };
-  return { type: 'registry.release', app, changes: [{ type: type as ProcessType, to }], olderAgent: null };
+  return { type: 'registry.release', app, changes: [{ type: type as ProcessType, to }] };
 }
 
 test('simultaneous releases of different types on different peers both take effect', () => {

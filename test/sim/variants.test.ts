@@ -136,7 +136,6 @@ test('doctor says why no host begins', () => {
     }));
     return variantProblems(pc.state.fold.view, peers)[0]?.message;
   };
-  expect(why({ format: 13 })).toContain('runs an older agent');
   expect(why({ capacity: { memoryMiB: 400, cpus: 4 } })).toContain('too little memory');
   expect(why({ runtimeDown: 'Docker has no stack image yet' })).toContain('cannot start dynos');
   expect(why({ arch: 'x64' })).toBeUndefined();

@@ -1,6 +1,5 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
-import { decodeText } from '../../../src/lib/text/decode-text.ts';
 
 const MIB_MAX = 1;
 const LISTS = ['advertise', 'trust-proxy', 'home'];
@@ -72,7 +71,7 @@ function readText(path: string, need: 'optional' | 'required'): string | null {
     if (need === 'optional' && (code === 'ENOENT' || code === 'ENOTDIR')) return null;
     throw new PlatformError('bad_request', `Cannot read the config file "${path}"`, { cause });
   }
-  if (length < bytes.length) return decodeText(bytes.subarray(0, length));
+  if (length < bytes.length) return new TextDecoder().decode(bytes.subarray(0, length));
   throw new PlatformError('bad_request', `The config file "${path}" exceeds the limit of ${MIB_MAX} MiB`, {
     hint: 'Check that --config or KITH_CONFIG names the right file',
   });

@@ -1,6 +1,11 @@
 import { constants, lstat, open, readdir, writeFile, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cleanContent, EXACT_FILES, KNOWN_FILES } from '../../../src/deploys/builds/known-files.ts';
+import {
+  cleanContent,
+  CONVERTED_FILES,
+  EXACT_FILES,
+  KNOWN_FILES,
+} from '../../../src/deploys/builds/known-files.ts';
 import { misnamedFiles } from '../../../src/lib/names/misnamed-files.ts';
 import { oddSpaceInValue, pasteFlaw } from '../../../src/lib/text/pasted-text.ts';
 import { readAppFile, TEXT_BYTES_MAX } from './app-tree.ts';
@@ -54,7 +59,7 @@ async function cleanKnown(appDir: string, print: (line: string) => void): Promis
     });
     print(isCopied ? `       Reading "${found}" as ${meant}` : unread(found, meant));
   }
-  for (const name of KNOWN_FILES) {
+  for (const name of CONVERTED_FILES) {
     await withFile(join(appDir, name), async (file, bytes) => {
       const clean = cleanContent(name, bytes);
       if (clean === null) return;

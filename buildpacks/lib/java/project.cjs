@@ -6,12 +6,10 @@ const BUILD_FILES = { maven: ['pom.xml'], gradle: ['build.gradle', 'build.gradle
 const NOT_MODULES = /^(?:\.|(?:src|target|build|node_modules|buildSrc)$)/;
 const DEPTH_MAX = 3;
 
-/** A missing file counts as empty. PowerShell's `>` writes UTF-16. */
+/** A missing file counts as empty. */
 function textOf(path) {
   if (!existsSync(path)) return '';
-  const bytes = readFileSync(path);
-  const text = new TextDecoder({ 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0]] ?? 'utf-8').decode(bytes);
-  return text.replaceAll(/\r\n?/g, '\n');
+  return new TextDecoder().decode(readFileSync(path)).replaceAll(/\r\n?/g, '\n');
 }
 
 /** The last value of a key in the text of a .properties file. */

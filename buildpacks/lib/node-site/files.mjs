@@ -1,58 +1,19 @@
 // Finds and sends the files of a site: index pages, clean URLs, ranges, entity tags, compression.
 import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
+import { createReadStream, readFileSync } from 'node:fs';
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { extname, join, sep } from 'node:path';
 import { pipeline } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { createGzip } from 'node:zlib';
 
-const TYPES = {
-  '.atom': 'application/atom+xml',
-  '.avif': 'image/avif',
-  '.bmp': 'image/bmp',
-  '.css': 'text/css',
-  '.csv': 'text/csv',
-  '.eot': 'application/vnd.ms-fontobject',
-  '.flac': 'audio/flac',
-  '.gif': 'image/gif',
-  '.glb': 'model/gltf-binary',
-  '.gltf': 'model/gltf+json',
-  '.htm': 'text/html',
-  '.html': 'text/html',
-  '.ico': 'image/x-icon',
-  '.ics': 'text/calendar',
-  '.jpeg': 'image/jpeg',
-  '.jpg': 'image/jpeg',
-  '.js': 'text/javascript',
-  '.json': 'application/json',
-  '.jsonld': 'application/ld+json',
-  '.m4a': 'audio/mp4',
-  '.map': 'application/json',
-  '.md': 'text/markdown',
-  '.mjs': 'text/javascript',
-  '.mov': 'video/quicktime',
-  '.mp3': 'audio/mpeg',
-  '.mp4': 'video/mp4',
-  '.ogg': 'audio/ogg',
-  '.otf': 'font/otf',
-  '.pdf': 'application/pdf',
-  '.png': 'image/png',
-  '.rss': 'application/rss+xml',
-  '.svg': 'image/svg+xml',
-  '.ttf': 'font/ttf',
-  '.txt': 'text/plain',
-  '.vtt': 'text/vtt',
-  '.wav': 'audio/wav',
-  '.wasm': 'application/wasm',
-  '.webm': 'video/webm',
-  '.webmanifest': 'application/manifest+json',
-  '.webp': 'image/webp',
-  '.woff': 'font/woff',
-  '.woff2': 'font/woff2',
-  '.xml': 'application/xml',
-  '.zip': 'application/zip',
-};
+/** The build puts the table beside this file. Each line has a type and an extension. */
+const TYPES = new Map(
+  readFileSync(new URL('mime.types', import.meta.url), 'utf8')
+    .trim()
+    .split('\n')
+    .map((line) => line.split(' ').reverse()),
+);
 const IS_COMPRESSIBLE = /^text\/|[/+](json|xml)$|^font\/[ot]tf$|^application\/wasm$/;
 const COMPRESS_BYTES_MIN = 512;
 /** Larger files get no ETag, to avoid reading them twice. */
@@ -104,7 +65,7 @@ export class Files {
 
   /** Sends a file, with 206 for a range request and 304 if the client's copy is current. */
   async send(request, response, { file, bytes }, status = 200) {
-    const type = TYPES[extname(file).toLowerCase()] ?? 'application/octet-stream';
+    const type = TYPES.get(extname(file).slice(1).toLowerCase()) ?? 'application/octet-stream';
     const isText = /^text\/|[/+](json|xml)$/.test(type);
     response.setHeader('content-type', isText ? `${type}; charset=${this.#encoding}` : type);
     const isCompressible = IS_COMPRESSIBLE.test(type) && bytes >= COMPRESS_BYTES_MIN;

@@ -6,11 +6,7 @@ import { parseSite } from './site.mjs';
 /** A missing file gives the defaults. @throws {Error} with a message for the user */
 export function readSite(file, env) {
   if (!existsSync(file)) return parseSite({}, env);
-  const bytes = readFileSync(file);
-  // Windows editors add a byte order mark, and PowerShell writes UTF-16.
-  const text = bytes
-    .toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8')
-    .replace(/^\uFEFF/, '');
+  const text = new TextDecoder().decode(readFileSync(file));
   let json;
   try {
     json = JSON.parse(text);

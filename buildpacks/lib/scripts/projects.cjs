@@ -16,7 +16,7 @@ const isFile = (path) => statOf(path)?.isFile() === true;
 const isFolder = (path) => statOf(path)?.isDirectory() === true;
 /** A larger file is a program or data. */
 const textOf = (path) =>
-  isFile(path) && statOf(path).size < 2 ** 25 ? readFileSync(path, 'utf8').replace(/^\uFEFF/, '') : '';
+  isFile(path) && statOf(path).size < 2 ** 25 ? new TextDecoder().decode(readFileSync(path)) : '';
 
 /** The package manager reports an invalid file, with its line. */
 function orEmpty(read) {

@@ -2,10 +2,8 @@
 # script.
 manifest() {
   php -r '
-    $text = preg_replace("/^\xEF\xBB\xBF/", "", file_get_contents("composer.json"));
-    $json = json_decode($text, true);
+    $json = json_decode(file_get_contents("composer.json"), true);
     if (!is_array($json)) { echo json_last_error_msg(); exit(1); }
-    file_put_contents("composer.json", $text);
     foreach ($json["require"] ?? [] as $name => $_) if (str_contains($name, "/")) { echo "packages\n"; break; }
     if (isset($json["scripts"]["compile"])) echo "compile\n";'
 }

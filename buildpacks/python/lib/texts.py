@@ -1,4 +1,4 @@
-"""Reads files that may have a byte order mark, UTF-16 encoding (PowerShell's `>`) or CR LF line endings."""
+"""Reads the app's text files."""
 
 import json
 import os
@@ -10,19 +10,12 @@ except ImportError:  # Python 3.10 and older: pip includes the same parser.
     from pip._vendor import tomli as tomllib
 
 
-def decode(data):
-    for mark, encoding in ((b"\xef\xbb\xbf", "utf-8-sig"), (b"\xff\xfe", "utf-16"), (b"\xfe\xff", "utf-16")):
-        if data.startswith(mark):
-            return data.decode(encoding, "replace")
-    return data.decode("utf-8", "replace")
-
-
 def read(path):
     """Returns the text with LF line endings, or None if the file is missing."""
     if not os.path.isfile(path):
         return None
-    with open(path, "rb") as file:
-        return decode(file.read()).replace("\r\n", "\n").replace("\r", "\n")
+    with open(path, encoding="utf-8-sig", errors="replace") as file:
+        return file.read()
 
 
 def read_toml(path):

@@ -7,13 +7,9 @@ def refuse(*lines)
   exit 1
 end
 
-# Windows editors write byte order marks and CR LF, and PowerShell writes UTF-16.
 def text_of(path)
   return '' unless File.file?(path)
-  bytes = File.binread(path)
-  encoding = bytes.start_with?("\xFF\xFE".b) ? 'UTF-16LE' : 'UTF-8'
-  text = bytes.force_encoding(encoding).encode('UTF-8', invalid: :replace, undef: :replace)
-  text.delete_prefix("\uFEFF").gsub(/\r\n?/, "\n")
+  File.read(path, mode: 'rb:bom|utf-8').encode('UTF-8', invalid: :replace, universal_newline: true)
 end
 
 def minor(version)

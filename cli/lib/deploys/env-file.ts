@@ -1,6 +1,6 @@
 import { CONFIG_KEY_PATTERN } from '../../../src/ids.ts';
 import { storedName } from '../../../src/lib/settings/dotted-names.ts';
-import { isGarbled } from '../../../src/lib/text/decode-text.ts';
+import { isGarbled } from '../../../src/lib/text/is-garbled.ts';
 import { NAME_HINT, type ConfigVars } from './config-vars.ts';
 import { UsageError } from '../line/cli-error.ts';
 import { shellQuote } from '../print/quote.ts';

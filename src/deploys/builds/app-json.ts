@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { DYNO_SIZES, parseSize } from '../../dyno-sizes.ts';
-import { isGarbled } from '../../lib/text/decode-text.ts';
+import { isGarbled } from '../../lib/text/is-garbled.ts';
 import { messageOf } from '../../errors.ts';
 import { CONFIG_KEY_PATTERN, PROCESS_TYPE_PATTERN } from '../../ids.ts';
 import type { SlugSetup } from '../../ledger/releases/release-types.ts';
@@ -146,7 +146,7 @@ export type AppJsonReading = {
 export function readAppJson(source: string, environment: string | null = null): AppJsonReading {
   let json: unknown;
   try {
-    json = withMaps(parseJson(source.replace(/^\uFEFF/, '')));
+    json = withMaps(parseJson(source));
   } catch (cause) {
     const reason = messageOf(cause);
     return {

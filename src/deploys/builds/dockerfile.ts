@@ -41,7 +41,7 @@ const NESTING_MAX = 4;
 export const UNKNOWN = '\0';
 
 export function parseDockerfile(text: string): Dockerfile {
-  const lines = text.replace(/^\uFEFF/, '').split(/\r?\n/);
+  const lines = text.split(/\r?\n/);
   const directives = new Map<string, string>();
   for (const line of lines) {
     const [, name, value] = DIRECTIVE.exec(line) ?? [];

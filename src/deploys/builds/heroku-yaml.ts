@@ -1,4 +1,4 @@
-import { isGarbled } from '../../lib/text/decode-text.ts';
+import { isGarbled } from '../../lib/text/is-garbled.ts';
 import { withPasteFlaw } from '../../lib/text/pasted-text.ts';
 import { PlatformError } from '../../errors.ts';
 import { PROCESS_TYPE_PATTERN } from '../../ids.ts';

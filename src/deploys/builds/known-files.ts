@@ -1,4 +1,5 @@
-import { decodeText, isGarbled } from '../../lib/text/decode-text.ts';
+import { decodeText } from '../../lib/text/decode-text.ts';
+import { isGarbled } from '../../lib/text/is-garbled.ts';
 import { withoutFence, withPlainSpaces } from '../../lib/text/pasted-text.ts';
 import { withColons } from './procfile.ts';
 
@@ -25,6 +26,15 @@ export const KNOWN_FILES: readonly string[] = [
   '.tool-versions',
   '.deno-version',
   '.dvmrc',
+];
+
+/** The buildpacks read only UTF-8, so Kith converts these. */
+export const CONVERTED_FILES: readonly string[] = [
+  ...KNOWN_FILES,
+  'system.properties',
+  'Pipfile.lock',
+  'Gemfile.lock',
+  '.flaskenv',
 ];
 
 /** Never read under another name: they change the kind of build or belong to another tool, so a rename may be meant. */

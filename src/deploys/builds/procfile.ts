@@ -1,4 +1,4 @@
-import { isGarbled } from '../../lib/text/decode-text.ts';
+import { isGarbled } from '../../lib/text/is-garbled.ts';
 import { PlatformError } from '../../errors.ts';
 import { withPasteFlaw } from '../../lib/text/pasted-text.ts';
 
@@ -25,7 +25,7 @@ export function withColons(text: string): string {
 export function parseProcfile(text: string, onSkip: (reason: string) => void = () => {}): Commands {
   const commands = new Map<string, string>();
   let hasSkipped = false;
-  for (const [index, raw] of withColons(text.replace(/^\uFEFF/, ''))
+  for (const [index, raw] of withColons(text)
     .split(/\r\n|\n|\r/)
     .entries()) {
     const line = raw.replaceAll('\u00A0', ' ').trim();

@@ -206,7 +206,7 @@ test(
   },
 );
 
-test('lets @types/node prevent pruning only for an older app', { timeout: NODE_MS }, async () => {
+test('prunes in spite of @types/node', { timeout: NODE_MS }, async () => {
   await using peer = await openBuildPeer();
   const app = peer.localPeer.createApp('blog');
   const isKept = async () => {
@@ -221,14 +221,10 @@ test('lets @types/node prevent pruning only for an older app', { timeout: NODE_M
     return output.includes('Skipped because');
   };
   expect(await isKept()).toBe(false);
-  // The fake host writes releases as agents before format 11 did.
-  expect(await isKept()).toBe(true);
-  peer.localPeer.setConfig(app.id, { KITH_PRUNE: 'true' });
-  expect(await isKept()).toBe(false);
 });
 
 test(
-  "keeps Next.js's cache between builds, and tells only a new SvelteKit app about the router",
+  "keeps Next.js's cache between builds, and tells a SvelteKit app about the router",
   { timeout: NODE_MS },
   async () => {
     await using peer = await openBuildPeer();
@@ -250,10 +246,5 @@ test(
       HOST_HEADER: 'mine',
     });
     expect((await promisify(execFile)(file, args, { cwd, env })).stdout).toBe('x-forwarded-proto mine\n');
-
-    const older = peer.localPeer.createApp('older');
-    await peer.build(older, { Procfile: 'worker: true\n' });
-    expect((await peer.build(older, files)).output).toContain('set the config var PROTOCOL_HEADER');
-    expect(await readdir(join(await peer.slug(older), '.profile.d'))).toEqual(['nodejs.sh']);
   },
 );

@@ -7,6 +7,7 @@ import { expect, test } from 'vitest';
 import { probeSandbox } from '../../../agent/deploys/builds/sandbox/sandbox.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { openBuildPeer, tarFolder, writeFiles, type Files } from '../builds/build-peer.ts';
+import { IMPORTED } from '../builds/fake-host.ts';
 import { eventually } from '../../helpers/eventually.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
 import { withAssetTool } from './asset-tool.ts';
@@ -172,13 +173,12 @@ test('names what a new Django project lacks, step by step', { timeout: PACK_MS, 
 test.each<[string, boolean, readonly string[], string]>([
   ['a new app', true, [], 'True'],
   ['a new app that lists Node.js last', true, ['python', 'nodejs'], 'True'],
-  ['an older app, which never collects the build tools', false, [], 'False'],
+  ['an imported app, which never collects the build tools', false, [], 'False'],
 ])(
   "builds Django's assets before collectstatic in %s",
   { timeout: PACK_MS, tags: ['pip'] },
   async (_, isStrict, buildpacks, hasTools) => {
     await using peer = await openBuildPeer();
-    if (isStrict) peer.localPeer.safeguards.add('strict-builds');
     await using dir = await tempDir();
     await writeFiles(dir.path, {
       ...withAssetTool(
@@ -191,7 +191,7 @@ open("collected", "w").write(open("bundled").read() + str(os.path.exists("node_m
       'vendor/.keep': '',
     });
     await makeWheel(join(dir.path, 'vendor'), 'django', { 'django/__init__.py': '' });
-    const app = peer.localPeer.createApp('snake', { buildpacks });
+    const app = peer.localPeer.createApp('snake', { buildpacks, ...(!isStrict && IMPORTED) });
     const { outcome, output } = await peer.build(app, await tarFolder(dir.path));
     expect(outcome.status, output).toBe('succeeded');
     const slug = await peer.slug(app);
@@ -219,7 +219,6 @@ test(
     const both = { ...tools, Procfile: 'web: node app.js\nworker: python3 app.py\n', 'app.js': '' };
     expect(await used(older, both)).toEqual(['nodejs']);
     expect(await used(older, tools)).toEqual(['nodejs']);
-    peer.localPeer.safeguards.add('strict-builds');
     expect(await used(peer.localPeer.createApp('strict'), both)).toEqual(['python', 'nodejs']);
   },
 );

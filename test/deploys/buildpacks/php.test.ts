@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { openBuildPeer, writeFiles, type Files } from '../builds/build-peer.ts';
+import { IMPORTED } from '../builds/fake-host.ts';
 import { eventually } from '../../helpers/eventually.ts';
 import { freePort } from '../../helpers/free-port.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
@@ -151,8 +152,7 @@ test.each([true, false])(
   { timeout: PACK_MS },
   async (isStrict) => {
     await using peer = await openBuildPeer();
-    if (isStrict) peer.localPeer.safeguards.add('strict-builds');
-    const app = peer.localPeer.createApp('shop');
+    const app = peer.localPeer.createApp('shop', { ...(!isStrict && IMPORTED) });
     const { outcome, output } = await peer.build(app, {
       ...withAssetTool('bundle-up vendor/autoload.php bundled'),
       artisan: '',
@@ -184,7 +184,6 @@ test(
       return [stdout.trim(), stderr];
     };
     const older = await deploy('older');
-    peer.localPeer.safeguards.add('strict-builds');
     await peer.build(older, { artisan: '', 'index.php': '' });
     expect(await seen(await peer.slug(older))).toEqual(['', '']);
     const own = await deploy('own', { 'config/database.php': "<?php return ['default' => 'legacy'];" });

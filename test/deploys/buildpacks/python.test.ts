@@ -8,6 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { assert, expect, test, vi } from 'vitest';
+import { cleanFiles } from '../../../agent/deploys/builds/clean-files.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { SLUG } from '../../api/slug.ts';
 import { openBuildPeer, tarFolder, writeFiles, type Files } from '../builds/build-peer.ts';
@@ -152,49 +153,34 @@ test(
   },
 );
 
-test('gives a new app two workers, and leaves an older app with one', { timeout: PACK_MS }, async () => {
-  await using peer = await openBuildPeer();
-  const workersOf = async (app: App) => {
-    const { outcome, output } = await peer.build(app, {
-      'pyproject.toml': '',
-      Procfile: 'web: python a.py\n',
-    });
-    expect(outcome.status, output).toBe('succeeded');
-    const [file, args, { cwd, env }] = inDyno(await peer.slug(app), 'echo -n $WEB_CONCURRENCY', {});
-    return (await run(file, args, { cwd, env })).stdout;
-  };
-  const fresh = peer.localPeer.createApp('fresh');
-  expect([await workersOf(fresh), await workersOf(fresh)]).toEqual(['2', '2']);
-  const { slug } = peer.localPeer.current(fresh.id);
-  assert(slug !== null);
-  const { hasDefaults: _, ...unmarked } = slug;
-  const older = peer.localPeer.createApp('older');
-  peer.localPeer.rollback(older.id, unmarked);
-  expect([await workersOf(older), await workersOf(older)]).toEqual(['', '']);
-});
-
-test("an older app's gunicorn.py does not hide the package", { timeout: PACK_MS }, async () => {
-  await using peer = await openBuildPeer();
-  await using dir = await tempDir();
-  await writeFiles(dir.path, {
-    'wheels/.keep': '',
-    'requirements.txt': 'gunicorn==1.0\n',
-    'gunicorn.py': 'workers = 1\n',
-    'bin/post_compile': '#!/bin/sh\ngunicorn\n',
-    Procfile: 'web: gunicorn -c gunicorn.py\n',
-  });
-  await makeWheel(join(dir.path, 'wheels'), 'gunicorn', {
-    'uuid.py': 'LIMIT = 5L\n',
-    'gunicorn/__init__.py': 'import uuid\ndef run(): print("serving")\n',
-    'gunicorn-1.0.dist-info/entry_points.txt': '[console_scripts]\ngunicorn = gunicorn:run\n',
-  });
-  const app = peer.localPeer.createApp('older');
-  peer.localPeer.rollback(app.id, SLUG);
-  const { outcome, output } = await peer.build(app, await tarFolder(dir.path));
-  expect(outcome.status, output).toBe('succeeded');
-  const [file, args, { cwd, env }] = inDyno(await peer.slug(app), 'gunicorn', {});
-  expect((await run(file, args, { cwd, env })).stdout).toBe('serving\n');
-});
+test(
+  'gives a new app two workers, and sets one for an app that ran without a default',
+  { timeout: PACK_MS },
+  async () => {
+    await using peer = await openBuildPeer();
+    const workersOf = async (app: App) => {
+      const { outcome, output } = await peer.build(app, {
+        'pyproject.toml': '',
+        Procfile: 'web: python a.py\n',
+      });
+      expect(outcome.status, output).toBe('succeeded');
+      const [file, args, { cwd, env }] = inDyno(await peer.slug(app), 'echo -n $WEB_CONCURRENCY', {});
+      return (await run(file, args, { cwd, env })).stdout;
+    };
+    const fresh = peer.localPeer.createApp('fresh');
+    expect([await workersOf(fresh), await workersOf(fresh)]).toEqual(['2', '2']);
+    const { slug } = peer.localPeer.current(fresh.id);
+    assert(slug !== null);
+    const { hasDefaults: _, ...unmarked } = slug;
+    const older = peer.localPeer.createApp('older');
+    peer.localPeer.rollback(older.id, unmarked);
+    const setting = ({ id }: App) => peer.localPeer.app(id).config.get('WEB_CONCURRENCY')?.value?.toString();
+    await workersOf(older);
+    expect([setting(fresh), setting(older)]).toEqual([undefined, '1']);
+    peer.localPeer.setConfig(older.id, {});
+    expect([await workersOf(older), setting(older)]).toEqual(['2', undefined]);
+  },
+);
 
 test('reuses the installed packages until a wheel changes', { timeout: PACK_MS }, async () => {
   await using peer = await openBuildPeer();
@@ -220,21 +206,19 @@ test('reuses the installed packages until a wheel changes', { timeout: PACK_MS }
 });
 
 test.for([
-  ['web[fast]>=2; os_name == "posix"', '', true],
-  ['web[fast]>=2; os_name == "posix"', '1', false],
-  ['web==2.0 --hash=sha256:aa', '1', true],
-  ['--extra-index-url https://example.com/simple', '', true],
-  ['-e .', '', false],
-  ['libs/web', '', false],
-  ['web-2.0.tar.gz', '', false],
-  ['web @ git+https://example.com/web.git', '', false],
-  ['-r https://example.com/more.txt', '', false],
-] as const)('decides whether to reuse "%s" with KITH_KEEPS_DEFAULTS=%s', async ([line, keeps, isReused]) => {
+  ['web[fast]>=2; os_name == "posix"', true],
+  ['web==2.0 --hash=sha256:aa', true],
+  ['--extra-index-url https://example.com/simple', true],
+  ['-e .', false],
+  ['libs/web', false],
+  ['web-2.0.tar.gz', false],
+  ['web @ git+https://example.com/web.git', false],
+  ['-r https://example.com/more.txt', false],
+] as const)('decides whether to reuse "%s"', async ([line, isReused]) => {
   await using dir = await tempDir();
   await writeFiles(dir.path, { 'all.txt': '-r more/a.txt', 'more/a.txt': '-c b.txt', 'more/b.txt': line });
   const listed = await run('/usr/bin/python3', ['-EsB', join(LIB, 'list_wanted.py'), 'pip -r all.txt'], {
     cwd: dir.path,
-    env: { KITH_KEEPS_DEFAULTS: keeps },
   }).catch(() => ({ stdout: '' }));
   expect(listed.stdout.includes(line)).toBe(isReused);
 });
@@ -397,6 +381,7 @@ test('removes host-specific entries from a requirements.txt saved by PowerShell'
     'x==1;python_version<"3"',
   ];
   await writeFile(join(dir.path, 'requirements.txt'), Buffer.from(`\uFEFF${lines.join('\r\n')}`, 'utf16le'));
+  await cleanFiles(dir.path, () => {});
   const steps = await ask('requirements.py', dir.path, dir.path, '3.11.2');
   expect(steps.at(-1)).toBe('pip -r .kith-requirements.txt');
   expect(await readFile(join(dir.path, '.kith-requirements.txt'), 'utf8')).toBe(
@@ -588,7 +573,6 @@ async function openIndexes(dir: string) {
   vi.stubEnv('PIP_INDEX_URL', `${url}/public/`);
   const peer = await openBuildPeer();
   vi.unstubAllEnvs();
-  peer.localPeer.safeguards.add('strict-builds');
   return {
     url,
     hashes,

@@ -7,6 +7,7 @@ import { expect, test } from 'vitest';
 import { bundledOrder } from '../../../src/deploys/builds/bundled-order.ts';
 import type { Build } from '../../../src/ledger/releases/release-types.ts';
 import { openBuildPeer, type Files } from '../builds/build-peer.ts';
+import { IMPORTED } from '../builds/fake-host.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
 import { withAssetTool } from './asset-tool.ts';
 import { serveGems } from './gems.ts';
@@ -106,7 +107,7 @@ test.each<[string, boolean, readonly string[], string, string?]>([
   ],
   ['a new app that lists Node.js last', true, ['heroku/ruby', 'heroku/nodejs'], 'x'],
   ['a new app that lists only Ruby', true, ['heroku/ruby'], 'x'],
-  ['an older app, which also builds before it has its gems', false, ['nodejs', 'ruby'], 'xx'],
+  ['an imported app, which also builds before it has its gems', false, ['nodejs', 'ruby'], 'xx'],
 ])(
   "keeps the build tools for Rails's assets, and then prunes them, in %s",
   { timeout: PACK_MS, tags: ['ruby'] },
@@ -114,8 +115,7 @@ test.each<[string, boolean, readonly string[], string, string?]>([
     const empty = { 'lib/empty.rb': '' };
     await using gems = await serveGems({ rake: await rake(), railties: empty, 'jsbundling-rails': empty });
     await using peer = await openBuildPeer();
-    if (isStrict) peer.localPeer.safeguards.add('strict-builds');
-    const app = peer.localPeer.createApp('shop', { buildpacks });
+    const app = peer.localPeer.createApp('shop', { buildpacks, ...(!isStrict && IMPORTED) });
     const { outcome, output } = await peer.build(app, {
       ...appOf(gems.url, await ask('print RUBY_VERSION'), ['jsbundling-rails', 'railties', 'rake']),
       ...withAssetTool('bundle-up config.ru bundled'),
@@ -143,7 +143,6 @@ test(
   async () => {
     await using gems = await serveGems({ rake: await rake(), railties: { 'lib/empty.rb': '' } });
     await using peer = await openBuildPeer();
-    peer.localPeer.safeguards.add('strict-builds');
     const rails = appOf(gems.url, await ask('print RUBY_VERSION'), ['railties', 'rake']);
     const files = { ...rails, 'package.json': '{}', 'yarn.lock': '# yarn lockfile v1\n' };
     const app = peer.localPeer.createApp('shop', { buildpacks: ['heroku/ruby'] });

@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { mediaTypes } from '../../../agent/deploys/builds/buildpacks/media-types.ts';
 import { writeFiles, type Files } from '../builds/build-peer.ts';
 import { freePort } from '../../helpers/free-port.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
@@ -32,7 +33,11 @@ async function serve(
   const place = join(dir.path, '.kith/static');
   await mkdir(place, { recursive: true });
   await cp(SERVER, place, { recursive: true });
-  await writeFiles(dir.path, { ...files, '.kith/static/made.json': json({ root: 'dist', fallback }) });
+  await writeFiles(dir.path, {
+    ...files,
+    '.kith/static/mime.types': mediaTypes(),
+    '.kith/static/made.json': json({ root: 'dist', fallback }),
+  });
   const port = await freePort();
   const server = spawn(process.execPath, [join(place, 'server.mjs')], {
     env: { PORT: String(port), ...env },
@@ -306,4 +311,17 @@ test('any Range header gets the bytes that the response names, or a refusal', as
       SEEDED,
     ),
   );
+});
+
+test('gives less common files their media types', async () => {
+  const files = { 'dist/a.xhtml': 'x', 'dist/a.M4V': 'x', 'dist/a.m3u8': 'x', 'dist/a.unknown': 'x' };
+  await serve(files, async (ask) => {
+    const answers = await Promise.all(Object.keys(files).map((path) => ask(path.slice('dist'.length))));
+    expect(answers.map(({ headers }) => headers['content-type']?.split(';')[0])).toEqual([
+      'application/xhtml+xml',
+      'video/x-m4v',
+      'application/vnd.apple.mpegurl',
+      'application/octet-stream',
+    ]);
+  });
 });

@@ -6,6 +6,7 @@ import { request, type IncomingMessage, type OutgoingHttpHeaders } from 'node:ht
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
+import { mediaTypes } from '../../../agent/deploys/builds/buildpacks/media-types.ts';
 import { writeFiles, type Files } from '../builds/build-peer.ts';
 import { eventually } from '../../helpers/eventually.ts';
 import { freePort } from '../../helpers/free-port.ts';
@@ -131,7 +132,7 @@ async function startServer(
   root: string,
   port: number,
 ): Promise<AsyncDisposable> {
-  await writeFiles(root, files);
+  await writeFiles(root, { ...files, [`.kith/${folder}/mime.types`]: mediaTypes() });
   if (bundled !== undefined)
     await cp(join(import.meta.dirname, '../../../buildpacks', bundled), join(root, '.kith', folder), {
       recursive: true,

@@ -16,7 +16,7 @@ test.each([
   ['# syntax=docker/dockerfile:1-labs\nFROM a', '# syntax=docker/dockerfile:1-labs'],
 ])('requires BuildKit for %j', (text, need) => {
   expect(needsOf(text).buildKit).toBe(need);
-  expect(needsOf(`\uFEFF${text.replaceAll('\n', '\r\n')}`).buildKit).toBe(need);
+  expect(needsOf(text.replaceAll('\n', '\r\n')).buildKit).toBe(need);
 });
 
 test('uses the classic builder for syntax that only resembles BuildKit features', () => {

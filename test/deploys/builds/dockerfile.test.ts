@@ -1,9 +1,7 @@
 import { expect, test } from 'vitest';
 import { configArgs, hideArgs } from '../../../src/deploys/builds/build-args.ts';
 import { namesIn, parseDockerfile, UNKNOWN } from '../../../src/deploys/builds/dockerfile.ts';
-import { followsDocker } from '../../../src/deploys/builds/builder-wish.ts';
 import { defaultPortOf, webPortOf } from '../../../src/dynos/containers/image-defaults.ts';
-import type { App } from '../../../src/ledger/apps/app-types.ts';
 
 const DIGEST = `sha256:${'a'.repeat(64)}`;
 const read = (text: string) => namesIn(parseDockerfile(text), { GIVEN: '22' }, 'arm64');
@@ -63,24 +61,6 @@ test('the config var PORT replaces the exposed port, but not a random one', () =
   expect(defaultPortOf({ isPulled: false, webPort: 80 }, {}, 'web', undefined)).toBe(80);
   expect(defaultPortOf({ isPulled: false, webPort: 80 }, {}, 'web', '3000')).toBe(3000);
   expect(defaultPortOf({ isPulled: false }, { ExposedPorts: { '80/tcp': {} } }, 'web', '3000')).toBeNull();
-});
-
-test('only an app whose Dockerfile was built earlier, or its pipeline, keeps the former defaults', () => {
-  const older = { format: 'image', buildpack: 'Dockerfile' };
-  const newer = { ...older, followsDocker: true };
-  const follows = (...pipeline: object[][]): boolean => {
-    const apps = pipeline.map(
-      (slugs, id) =>
-        ({
-          id,
-          coupling: { pipeline: 'p' },
-          recent: { slugs: slugs.map((slug) => ({ slug })) },
-        }) as unknown as App,
-    );
-    return followsDocker({ apps: new Map(apps.map((app) => [app.id, app])) }, apps[0]!);
-  };
-  expect([follows([]), follows([{ buildpack: 'Go' }]), follows([older, newer])]).toEqual([true, true, true]);
-  expect([follows([older]), follows([], [older]), follows([older], [newer])]).toEqual([false, false, false]);
 });
 
 test.each<[boolean, string | null, Record<string, string>, string]>([

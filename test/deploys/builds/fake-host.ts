@@ -4,7 +4,6 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Stack } from '../../../src/ledger/cluster/cluster-types.ts';
 import type { Command } from '../../../src/ledger/command.ts';
 import type { Release } from '../../../src/ledger/releases/release-types.ts';
-import type { Safeguard } from '../../../src/ledger/settings/setting-types.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { bareApp, indexesOf } from '../../helpers/bare-app.ts';
@@ -14,11 +13,13 @@ import { bareApp, indexesOf } from '../../helpers/bare-app.ts';
 
 type Host = Pick<LocalPeer, 'view' | 'peers' | 'command' | 'open' | 'seal'>;
 
+/** The fields of an imported app, whose builds are not strict and use all of app.json. */
+export const IMPORTED: Partial<App> = { imported: {} as App['imported'] };
+
 /** A minimal ledger for builds and pushes. Peers in a test can share it, as if they were always in sync. */
 export class FakeHost implements Host {
   readonly commands: Command[] = [];
   readonly allowedNetworks: string[] = [];
-  readonly safeguards = new Set<Safeguard>();
   readonly stacks = new Map<string, Stack>();
   #apps: ReadonlyMap<AppId, App> = new Map();
 
@@ -81,7 +82,6 @@ export class FakeHost implements Host {
     return {
       apps: this.#apps,
       allowedNetworks: this.allowedNetworks,
-      safeguards: this.safeguards,
       stacks: this.stacks,
       members: new Map(),
     } as Partial<View> as View;

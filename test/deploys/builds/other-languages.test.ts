@@ -90,7 +90,6 @@ test.each<[string, Files, string]>([
   ],
   ['a Gemfile without a lockfile', { Gemfile: '', ...SCRIPT }, 'Skipping the Ruby buildpack'],
   ['a site with PHP tools', { 'composer.json': TOOLS, 'index.html': '' }, 'Skipping the PHP buildpack'],
-  ['a missing program in an older app', { Procfile: 'web: bin/shop\n' }, 'has no "bin/shop"'],
   ['project.toml', { 'project.toml': '[[io.buildpacks.group]]\n', ...SCRIPT }, 'project.toml is not read'],
   [
     'a task without its package.json',
@@ -150,7 +149,6 @@ test.each<[Files, string | null]>([
   [{ Procfile: 'web: bin/shop || sleep 9\n' }, null],
 ])("rejects a new app's build only if web certainly cannot start: %j", async (files, reason) => {
   await using peer = await openBuildPeer();
-  peer.localPeer.safeguards.add('strict-builds');
   const app = peer.localPeer.createApp('shop');
   const { outcome, output } = await peer.build(app, files);
   expect(outcome.status, output).toBe(reason === null ? 'succeeded' : 'failed');

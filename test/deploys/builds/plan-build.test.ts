@@ -1,12 +1,10 @@
 import { expect, test } from 'vitest';
 import { planBuild } from '../../../agent/deploys/builds/plan-build.ts';
-import { guardsImages } from '../../../src/deploys/builds/build-args.ts';
 import { withBundled } from '../../../src/deploys/builds/buildpack-addresses.ts';
 import type { AppId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Build, SlugRef } from '../../../src/ledger/releases/release-types.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
-import { startApi } from '../../api/harness.ts';
 import { SLUG } from '../../api/slug.ts';
 import { LedgerPeer } from '../../api/ledger-peer.ts';
 import { uuid } from '../../ledger/pipeline-history.ts';
@@ -19,15 +17,13 @@ type Scene = {
   environment?: string;
   app?: Partial<App>;
   slug?: Partial<SlugRef>;
-  isOldCluster?: boolean;
   variantOf?: SlugRef;
 };
 
-async function plan(files: Files, { app, slug, isOldCluster = false, variantOf, environment }: Scene = {}) {
+async function plan(files: Files, { app, slug, variantOf, environment }: Scene = {}) {
   await using dir = await tempDir();
   await writeFiles(dir.path, files);
   const localPeer = new FakeHost();
-  if (!isOldCluster) localPeer.safeguards.add('heroku-push').add('strict-builds');
   const { id, owner: user } = localPeer.createApp('shop', app);
   if (slug)
     await localPeer.command({ type: 'release.deploy', app: id, slug: { ...SLUG, ...slug }, description: '' });
@@ -78,23 +74,17 @@ test.each<[string, Files, Scene]>([
   ['on the stack container', PROCFILE, { app: { stack: 'container' } }],
   ['whose app.json names that stack', { ...PROCFILE, ...json({ stack: 'container' }) }, {}],
   ['that runs an image', PROCFILE, { slug: { format: 'image' } }],
-  ['that ran an image before the safeguard', {}, { app: { hasNamedStack: true }, slug: { format: 'image' } }],
+  ['that ran an image without the mark', {}, { app: { hasNamedStack: true }, slug: { format: 'image' } }],
   ['that is being imported', PROCFILE, { app: { imported: {} as App['imported'] } }],
-  ['in an older cluster', PROCFILE, { isOldCluster: true }],
 ])('builds the Dockerfile of an app %s', async (_, files, scene) => {
   expect((await plan({ ...IMAGE, ...files }, scene)).image).toMatchObject({ dockerfile: 'Dockerfile' });
 });
 
 test.each<[string, Scene, true | undefined]>([
   ['a new app', {}, true],
-  [
-    'an app that has built strictly, even without the safeguard',
-    { slug: { isStrict: true }, isOldCluster: true },
-    true,
-  ],
-  ['an app that was deployed before the safeguard', { slug: {} }, undefined],
+  ['an app that has built strictly', { slug: { isStrict: true } }, true],
+  ['an app that was deployed without the mark', { slug: {} }, undefined],
   ['an imported app', { app: { imported: {} as App['imported'] } }, undefined],
-  ['a new app in an older cluster', { isOldCluster: true }, undefined],
   ['a variant of an earlier slug', { variantOf: SLUG }, undefined],
 ])('decides whether the build is strict for %s', async (_, scene, isStrict) => {
   expect((await plan(PROCFILE, scene)).slugFields.isStrict).toBe(isStrict);
@@ -110,15 +100,15 @@ test("a push applies only Kith's fields of app.json, and lists the others", asyn
   expect(await plan(DEMO, { slug: slugFields })).toMatchObject({ buildpacks: [], output: '' });
 });
 
-test.each<Scene>([{ isOldCluster: true }, { app: { setup: { settled: null } as App['setup'] } }])(
-  'applies env and postdeploy with %j',
-  async (scene) => {
-    const { app, skipsPostdeploy } = await plan(DEMO, scene);
-    expect([app.config.has('DEBUG'), skipsPostdeploy]).toEqual([true, false]);
-  },
-);
+test.each<Scene>([
+  { app: { imported: {} as App['imported'] } },
+  { app: { setup: { settled: null } as App['setup'] } },
+])('applies env and postdeploy with %j', async (scene) => {
+  const { app, skipsPostdeploy } = await plan(DEMO, scene);
+  expect([app.config.has('DEBUG'), skipsPostdeploy]).toEqual([true, false]);
+});
 
-test('an app from before the safeguard keeps the buildpacks of app.json, also in a variant', async () => {
+test('an app without the mark keeps the buildpacks of app.json, also in a variant', async () => {
   for (const scene of [{ slug: {} }, { variantOf: SLUG }])
     expect((await plan(DEMO, scene)).buildpacks).toEqual(['heroku/go']);
 });
@@ -144,7 +134,7 @@ test.each<[Partial<SlugRef>, object]>([
 
 test('skips the unusable buildpacks of app.json', async () => {
   const files = json({ buildpacks: ['heroku/cobol', '/opt/pack', 7, 'go'] });
-  expect((await plan(files, { isOldCluster: true })).buildpacks).toEqual(['go']);
+  expect((await plan(files, { slug: {} })).buildpacks).toEqual(['go']);
 });
 
 test('an unreadable app.json keeps the jobs and singletons of the current release', async () => {
@@ -180,7 +170,11 @@ const PREDESTROY = json({ scripts: { 'pr-predestroy': 'clean' } });
 test.each<[readonly string[], Files, Scene]>([
   [[], IMAGE, { app: { stack: 'container', hasNamedStack: true } }],
   [['The stack container'], PROCFILE, { app: { stack: 'container' } }],
-  [["The app's stack"], IMAGE, { app: { stack: 'debian-13', hasNamedStack: true }, isOldCluster: true }],
+  [
+    ["The app's stack"],
+    IMAGE,
+    { app: { stack: 'debian-13', hasNamedStack: true }, slug: { format: 'image' } },
+  ],
   [
     ["The app's buildpacks"],
     IMAGE,
@@ -204,17 +198,4 @@ test.each<[readonly string[], Files, Scene]>([
 ])('a build says that %j have no effect', async (names, files, scene) => {
   const { output } = await plan(files, scene);
   expect([...output.matchAll(/^ ! +(.*) ha(?:s|ve) no effect/gm)].map(([, name]) => name)).toEqual(names);
-});
-
-test("an old cluster guards other apps' images once they may hold config vars", async () => {
-  await using api = await startApi();
-  const [blog, shop] = [await api.deployedApp('blog'), await api.deployedApp('shop')];
-  const guards = () => [blog, shop].map((app) => guardsImages(api.localPeer.view(), app));
-  expect(guards()).toEqual([false, false]);
-  for (const KITH_BUILD_ARGS of ['TOKEN', null]) {
-    await api.call('PATCH', '/apps/shop/config-vars', { KITH_BUILD_ARGS });
-    expect(guards()).toEqual([true, false]);
-  }
-  await api.call('PATCH', '/kith/cluster', { safeguards: { 'strict-builds': true } });
-  expect(guards()).toEqual([true, true]);
 });

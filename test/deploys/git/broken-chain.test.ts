@@ -61,7 +61,7 @@ test('does not build on a damaged bundle', async () => {
   expect(await refsOn(b)).toContain(latest);
 });
 
-test('does not build on a bundle whose bases an older agent left out of a release', async () => {
+test('does not build on a bundle whose bases are missing from a release', async () => {
   const { a, b, copy, slug, push, refsOn } = await startChain();
   await copy.commit({ more: randomBytes(1_200_000).toString('hex') });
   await push(a);

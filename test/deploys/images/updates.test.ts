@@ -607,7 +607,6 @@ test('an image that never came up goes back, with only the volumes that no other
 test.each([
   { isAutomatic: false, isNew: true, format: FORMAT, points: 0 },
   { isAutomatic: true, isNew: false, format: FORMAT, points: 0 },
-  { isAutomatic: true, isNew: true, format: 14, points: 0 },
   { isAutomatic: true, isNew: true, format: FORMAT, points: 1 },
 ])('--backup-first always runs the schedules, and does not itself stop the app: %o', async (given) => {
   addSmallVolume();

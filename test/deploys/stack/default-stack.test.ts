@@ -8,9 +8,8 @@ import { appId, blobId, clusterWithApp, slugOf } from '../../ledger/builders.ts'
 const X64 = { facts: { arch: 'x64', stacks: [NEW.name] } };
 const ARM = { facts: { arch: 'arm64', stacks: [NEW.name] } };
 
-function withImages(keys: string, { isNew = true, hasOldApp = false } = {}): View {
+function withImages(keys: string, { hasOldApp = false } = {}): View {
   const peer = clusterWithApp(1)[0]!;
-  peer.run({ type: 'safeguard.set', changes: { 'newest-stack': isNew } });
   for (const arch of keys.split(' '))
     peer.run({ type: 'stack.set', name: 'a', arch, blob: blobId(arch), bytes: 1 });
   const slug = { ...slugOf('one'), stack: OLD.name };
@@ -18,13 +17,12 @@ function withImages(keys: string, { isNew = true, hasOldApp = false } = {}): Vie
   return peer.view;
 }
 
-test('debian-13 is the default of a new cluster only if every host can run it', () => {
+test('debian-13 is the default only if every host can run it', () => {
   const view = withImages('x64 x64/trixie');
   expect(defaultStack(view, [X64])).toBe(NEW);
   expect(defaultStack(view, [X64, ARM])).toBe(OLD);
   expect(defaultStack(view, [X64, { facts: { arch: 'x64', stacks: [] } }])).toBe(OLD);
   expect(defaultStack(withImages('x64'), [X64])).toBe(OLD);
-  expect(defaultStack(withImages('x64 x64/trixie', { isNew: false }), [X64])).toBe(OLD);
 });
 
 test('mixed architectures keep portable slugs if they can', () => {
@@ -39,15 +37,14 @@ test.each([true, false])('only a first build takes the default (no other image: 
   expect(nextStack({ stack: OLD.name, last: null }, offer)).toBe(isNewestOnly ? NEW : OLD);
 });
 
-test('a host leaves processes for debian-13 alone only in a new cluster without older apps', () => {
+test('a host leaves processes for debian-13 alone only if no app needs heroku-24', () => {
   const host = { arch: 'x64', present: [NEW], usesDocker: false };
   expect(hostStack(withImages('x64/trixie'), host)).toBe(NEW);
   expect(hostStack(withImages('x64 x64/trixie'), host)).toBe(OLD);
-  expect(hostStack(withImages('x64/trixie', { isNew: false }), host)).toBe(OLD);
   expect(hostStack(withImages('x64/trixie', { hasOldApp: true }), host)).toBe(OLD);
 });
 
 test('a host with only debian-13 stays with Docker after a prune', () => {
-  const view = withImages('x64/trixie', { isNew: false, hasOldApp: true });
+  const view = withImages('x64/trixie', { hasOldApp: true });
   expect(hostStack(view, { arch: 'x64', present: [], usesDocker: true })).toBe(NEW);
 });

@@ -18,7 +18,6 @@ import {
   type OrderPeer,
 } from '../../../src/deploys/stack/stack-order.ts';
 import { runtimeProblems } from '../../../src/monitoring/problems/checks/hosts.ts';
-import { FORMAT } from '../../../src/ledger/format.ts';
 import { planHelpers, planOpening } from '../../../src/deploys/stack/plan-helpers.ts';
 import { hostStack } from '../../../src/deploys/stack/host-stack.ts';
 import { DEFAULT_STACK, NEWEST_STACK } from '../../../src/stacks.ts';
@@ -32,7 +31,6 @@ function cluster(changes: object = {}): View {
     stackOrder: ORDER,
     stacks: new Map(),
     apps: new Map(),
-    safeguards: new Set(['newest-stack']),
     ...changes,
   } as unknown as View;
 }
@@ -139,7 +137,7 @@ test('a host that requires Docker waits for its first stack', () => {
 
 function current(name: string, docker: Partial<DockerFact> = {}): OrderPeer {
   const runtime = docker.lacksStack === true ? 'docker' : 'process';
-  return { verdict: 'alive', facts: { ...host(name, docker).facts!, format: FORMAT, runtime } };
+  return { verdict: 'alive', facts: { ...host(name, docker).facts!, runtime } };
 }
 
 const ONLY = { lacksStack: true };
@@ -150,8 +148,6 @@ test.each([
   ['a new host', {}, [current('a')], 'enter'],
   ['a host without an order', { stackOrder: null }, [current('a')], 'none'],
   ['a host without Docker', {}, [current('a', { state: 'absent' }), current('b')], 'none'],
-  ['a host beside an older agent', {}, [current('a'), host('b')], 'none'],
-  ['an older cluster', { safeguards: new Set() }, [current('a')], 'none'],
   ['apps that are processes', withApp({ stack: 'heroku-24' }), [current('a')], 'none'],
   [
     'a site',

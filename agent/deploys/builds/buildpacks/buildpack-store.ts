@@ -1,5 +1,5 @@
 import { createHash, randomUUID } from 'node:crypto';
-import { chown, cp, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import { chown, cp, mkdir, open, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readScript } from '../../../../outside/read-script.ts';
 import { getUrl } from '../../../../outside/get-url.ts';
@@ -72,9 +72,16 @@ export class BuildpackStore {
     }
     await cp(root, target, { recursive: true, filter: (path) => !path.endsWith('/.git') });
     // Bundled buildpacks share the scripts in `lib`.
-    if (source.tag === 'bundled') {
-      await cp(join(this.#bundledDir, 'lib'), join(target, '..', 'lib'), { recursive: true, force: true });
-    }
+    if (source.tag !== 'bundled') return;
+    const lib = join(target, '..', 'lib');
+    await cp(join(this.#bundledDir, 'lib'), lib, { recursive: true, force: true });
+    const { mediaTypes } = await import('./media-types.ts');
+    // An earlier buildpack of this build may have left a link there.
+    const table = join(lib, 'mime.types');
+    await rm(table, { recursive: true, force: true });
+    await using file = await open(table, 'wx');
+    await file.writeFile(mediaTypes());
+    await file.chmod(0o644);
   }
 
   async #locate(

@@ -18,7 +18,7 @@ const ID_AS_NAME = /^sha256:|^[0-9a-f]+:latest$/;
 
 /** Gets a Dockerfile's base images ready for the builder. Dispose the result after the build. */
 export async function prepareBases(
-  job: BaseJob & CompleteJob & { readonly app: AppId; readonly guardsImages: boolean },
+  job: BaseJob & CompleteJob & { readonly app: AppId },
   builder: ImageBuilder,
   named: readonly BaseImage[],
   syntax: string | null,

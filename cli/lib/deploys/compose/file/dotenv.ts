@@ -1,4 +1,4 @@
-import { isGarbled } from '../../../../../src/lib/text/decode-text.ts';
+import { isGarbled } from '../../../../../src/lib/text/is-garbled.ts';
 import { withPasteFlaw } from '../../../../../src/lib/text/pasted-text.ts';
 import { UsageError } from '../../../line/cli-error.ts';
 import { interpolate, notePasted, type Scope } from './interpolate.ts';

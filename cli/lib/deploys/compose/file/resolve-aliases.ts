@@ -1,5 +1,5 @@
 import { isAlias, isMap, isPair, isScalar, isSeq, type Document, type Node, type Pair } from 'yaml';
-import { isGarbled } from '../../../../../src/lib/text/decode-text.ts';
+import { isGarbled } from '../../../../../src/lib/text/is-garbled.ts';
 import { UsageError } from '../../../line/cli-error.ts';
 import { mustBeShallow, type Budget } from './budget.ts';
 import type { Tree } from './tree.ts';
