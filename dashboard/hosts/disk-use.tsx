@@ -7,7 +7,7 @@ import { Empty, Section } from '../parts/basics.tsx';
 import { Loaded } from '../parts/notice.tsx';
 import type { HostProps } from './props.ts';
 
-type Part = Pick<SpaceResource['uses'][number], 'name' | 'mib'>;
+type Part = Omit<SpaceResource['uses'][number], 'disk'>;
 
 const REST_SHARE_MIN = 0.01;
 
@@ -46,28 +46,26 @@ function withRest(parts: readonly Part[], disk: HostProps['peer']['disk']): read
   if (disk === null) return parts;
   const mib = parts.reduce((rest, part) => rest - part.mib, disk.total_mib - disk.free_mib);
   if (mib < disk.total_mib * REST_SHARE_MIN) return parts;
-  return [...parts, { name: 'Smaller parts, and what the file system reserves', mib }];
+  return [...parts, { kind: 'files', name: 'Smaller parts, and what the file system reserves', mib }];
 }
 
-/** The API has a part only as text. */
-function partName(name: string): string {
-  const [, kind, volume, app] = /^the (volume|live copy of) "([^"]+)" of "([^"]+)"$/.exec(name) ?? [];
-  if (volume === undefined || app === undefined) return capitalised(name);
-  return volumeName(volume, app) + (kind === 'volume' ? '' : ' (live copy)');
+function partName({ kind, name, volume }: Part): string {
+  if (volume === undefined) return capitalised(name);
+  return volumeName(volume.name, volume.app) + (kind === 'volume' ? '' : ' (live copy)');
 }
 
 function Parts({ parts }: { readonly parts: readonly Part[] }): VNode {
   const largest = Math.max(...parts.map(({ mib }) => mib));
   return (
     <dl class="disk-use">
-      {parts.map(({ name, mib }) => (
-        <div key={name}>
-          <dt>{partName(name)}</dt>
+      {parts.map((part) => (
+        <div key={part.name}>
+          <dt>{partName(part)}</dt>
           <dd>
             <span class="bar good">
-              <span style={{ width: `${(mib / largest) * 100}%` }} />
+              <span style={{ width: `${(part.mib / largest) * 100}%` }} />
             </span>
-            {formatMiB(mib)}
+            {formatMiB(part.mib)}
           </dd>
         </div>
       ))}

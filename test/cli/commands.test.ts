@@ -94,7 +94,10 @@ const CASES: readonly {
   },
   {
     line: 'apps:destroy',
-    api: { 'GET /apps/blog': appOf(), 'GET /kith/apps/blog/rollout': { sites: 2 } },
+    api: {
+      'GET /apps/blog': appOf(),
+      'GET /kith/apps/blog/rollout': { sites: 2, ordered_at: [], process_types: [], holds: {} },
+    },
     status: 2,
     says: /all its sites.*nothing was changed\n ›   Add --confirm blog/,
   },
@@ -811,7 +814,13 @@ const CASES: readonly {
     line: 'tokens',
     api: {
       'GET /kith/tokens': [
-        { id: 't1', user: 'ada@example.com', description: 'laptop', created_at: '2026-01-02T11:00:00Z' },
+        {
+          id: 't1',
+          user: 'ada@example.com',
+          description: 'laptop',
+          created_at: '2026-01-02T11:00:00Z',
+          issued_by: null,
+        },
       ],
     },
     shows: /t1 +ada@example\.com +laptop +2026/,

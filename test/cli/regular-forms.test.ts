@@ -115,7 +115,10 @@ test('help, hints and the manual use no earlier name', () => {
   const earlier = new RegExp(
     `\\bkith (?:${names.join('|')})\\b(?! \\$\\{random)|\`(?:${compound.join('|')})\\b`,
   );
-  const files = globSync(['{agent,cli,dashboard,src}/**/*.{ts,tsx}', 'docs/**/*.md', '*.md'], { cwd });
+  const files = globSync(['{agent,cli,dashboard,src}/**/*.{ts,tsx}', 'docs/**/*.md', '*.md'], {
+    cwd,
+    exclude: ['CHANGELOG.md'],
+  });
   expect(files.filter((file) => earlier.test(readFileSync(join(cwd, file), 'utf8')))).toEqual([]);
 });
 

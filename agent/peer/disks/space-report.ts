@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 import { z } from 'zod';
 import type { SpaceResource } from '../../../src/api/hosts/space.ts';
-import type { DiskUse } from '../../../src/facts.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
 import type { Runtime } from '../../../src/interfaces/runtime.ts';
@@ -24,7 +23,15 @@ const spaceService: PeerService<object, SpaceResource> = {
   reply: z.object({
     is_measuring: z.boolean(),
     age_seconds: z.number().nullable(),
-    uses: z.array(z.object({ disk: z.string(), kind: z.string(), name: z.string(), mib: z.number() })),
+    uses: z.array(
+      z.object({
+        disk: z.string(),
+        kind: z.string(),
+        name: z.string(),
+        mib: z.number(),
+        volume: z.object({ app: z.string(), name: z.string() }).exactOptional(),
+      }),
+    ),
   }),
 };
 
@@ -41,7 +48,7 @@ type Parts = {
 /** Tells a person what fills a host's disks. It measures only when asked, and answers at once with what it has. */
 export class SpaceReport {
   readonly #parts: Parts;
-  #uses: readonly DiskUse[] = [];
+  #uses: SpaceResource['uses'] = [];
   #measuredAt: number | null = null;
   /** Infinity while it measures. */
   #restsUntil = -Infinity;
@@ -81,12 +88,16 @@ export class SpaceReport {
     const { loop, dir, runtime, closing } = this.#parts;
     const { measureSpace } = await import('./measure-space.ts');
     const host = { dir: dir.path, view: loop.state.fold.view, runtime };
+    const { spaceTakers } = await import('./space-takers.ts');
+    const volumes = new Map(
+      (await spaceTakers(host.dir, host.view)).map(({ name, volume }) => [name, volume && { volume }]),
+    );
     const isSplit = diskLevels(host.view, loop.state.own).length > 1;
     for (const disk of isSplit ? ['data', 'volumes'] : ['data']) {
       const path = disk === 'data' ? dir.path : join(dir.path, 'volumes');
       for await (const uses of measureSpace(host, path, closing, NAMED)) {
         const others = this.#uses.filter((use) => use.disk !== disk);
-        this.#uses = [...others, ...uses.map((use) => ({ ...use, disk }))];
+        this.#uses = [...others, ...uses.map((use) => ({ ...use, disk, ...volumes.get(use.name) }))];
         this.#measuredAt = performance.now();
       }
     }

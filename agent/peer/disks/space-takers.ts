@@ -7,7 +7,13 @@ import type { UseKind } from '../../../src/monitoring/problems/kinds/disk-uses.t
 import { backupsInReach } from '../../../src/ledger/reach.ts';
 
 /** Paths with the same name count together. One that lies inside another counts only for itself. */
-export type Taker = { readonly kind: UseKind; readonly name: string; readonly path: string };
+export type Taker = {
+  readonly kind: UseKind;
+  readonly name: string;
+  readonly path: string;
+  readonly volume?: VolumeNames;
+};
+type VolumeNames = { readonly app: string; readonly name: string };
 
 const ENTRIES_MAX = 500;
 const PATH_LENGTH_MAX = 120;
@@ -34,16 +40,18 @@ const KNOWN: readonly (readonly [RegExp, UseKind, string])[] = [
 
 /** Divides a data directory into the things that a user knows. */
 export async function spaceTakers(dir: string, view: View): Promise<readonly Taker[]> {
-  const volumes = new Map<string, string>(
-    allVolumes(view).map(({ app, volume }) => [volume.id, `"${volume.name}" of "${app.name}"`]),
+  const volumes = new Map<string, VolumeNames>(
+    allVolumes(view).map(({ app, volume }) => [volume.id, { app: app.name, name: volume.name }]),
   );
   const takerOf = (parent: string, entry: string): Taker => {
     const path = join(dir, parent, entry);
     const volume = volumes.get(entry.split('.')[0] ?? '');
-    if (volume !== undefined)
+    if (volume !== undefined) {
+      const named = `"${volume.name}" of "${volume.app}"`;
       return parent === 'volumes'
-        ? { kind: 'volume', name: `the volume ${volume}`, path }
-        : { kind: 'copy', name: `the live copy of ${volume}`, path };
+        ? { kind: 'volume', name: `the volume ${named}`, path, volume }
+        : { kind: 'copy', name: `the live copy of ${named}`, path, volume };
+    }
     const [, kind, name] = KNOWN.find(([pattern]) => pattern.test(join(parent, entry))) ?? [];
     return { kind: kind ?? 'files', name: name ?? `"${plainLine(path, PATH_LENGTH_MAX)}"`, path };
   };

@@ -13,5 +13,7 @@ export type SpaceResource = {
     /** For people. */
     readonly name: string;
     readonly mib: number;
+    /** Present if the part is one volume, or its live copy. */
+    readonly volume?: { readonly app: string; readonly name: string };
   }[];
 };
