@@ -9,7 +9,7 @@ end
 
 def text_of(path)
   return '' unless File.file?(path)
-  File.read(path, mode: 'rb:bom|utf-8').encode('UTF-8', invalid: :replace, universal_newline: true)
+  File.read(path, mode: 'rb:bom|utf-8').encode('UTF-8', invalid: :replace).gsub(/\r\n?/, "\n")
 end
 
 def minor(version)
