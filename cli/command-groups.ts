@@ -25,7 +25,7 @@ export const GROUPS: CommandGroups = {
         invite: 'create an invite token for a new host',
         join: 'join a cluster with an invite token',
         cluster: 'show the cluster',
-        'cluster:set': "change the cluster's ports and safeguards",
+        'cluster:set': "change the cluster's ports and settings",
       },
     },
     {

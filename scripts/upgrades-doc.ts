@@ -1,21 +1,14 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { SAFEGUARD_STEPS } from '../src/hosts/upgrades/safeguard-steps.ts';
 import { STEP_KINDS, type StepKind, UPGRADE_STEPS } from '../src/hosts/upgrades/upgrade-steps.ts';
 import { withTable } from './lib/with-table.ts';
 
-/** `node scripts/upgrades-doc.ts` regenerates the tables of steps in `docs/reference/upgrades.md`, and keeps its other text. */
+/** `node scripts/upgrades-doc.ts` regenerates the table of steps in `docs/reference/upgrades.md`, and keeps its other text. */
 const PAGE = join(import.meta.dirname, '..', 'docs', 'reference', 'upgrades.md');
 
 export async function upgradesPage(): Promise<string> {
-  const safeguards = STEP_KINDS.filter((kind) => kind in SAFEGUARD_STEPS);
-  const others = STEP_KINDS.filter((kind) => !safeguards.includes(kind));
   const page = await readFile(PAGE, 'utf8');
-  return withSteps(withSteps(page, 'Safeguard', safeguards), 'Step', others);
-}
-
-function withSteps(page: string, title: string, kinds: readonly StepKind[]): string {
-  return withTable(page, [title, 'Gain', 'Cost', 'Scripts may notice'], kinds.map(row));
+  return withTable(page, ['Step', 'Gain', 'Cost', 'Scripts may notice'], STEP_KINDS.map(row));
 }
 
 function row(kind: StepKind): readonly string[] {

@@ -6,6 +6,7 @@ import type { Bid } from './dynos/leases/lease.ts';
 import type { Mount } from './dynos/leases/volume-lease.ts';
 import type { VolumeId } from './ids.ts';
 import { FORMAT_WITH_SAFE_DEFAULTS } from './ledger/format.ts';
+import { RULES } from './ledger/settings/setting-types.ts';
 
 // Joins, upgrades and links
 
@@ -40,6 +41,22 @@ export function canBeBundleBase(gitType: string | null): boolean {
 }
 
 // Cluster settings
+
+/** In a zone. Without it, the command of 0.24.0 says that zones are not reserved. */
+export const ZONE_FIELDS = { enforced: true } as const;
+
+/**
+ * In the cluster. Without it, the command of 0.24.0 no longer asks before `postdeploy`, and grants older projects all
+ * devices.
+ */
+export function formerSettingsField(settings: Switches): { readonly safeguards: Switches } {
+  return { safeguards: { ...settings, ...Object.fromEntries(RULES.map((name) => [name, true])) } };
+}
+
+/** The agent of 0.24.0 shows and takes settings only under this name. */
+export const FORMER_SETTINGS_FIELD = 'safeguards';
+
+type Switches = Readonly<Record<string, boolean>>;
 
 // Messages and facts
 

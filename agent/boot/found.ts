@@ -8,7 +8,7 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { createClusterCa } from '../api/ca.ts';
 import type { DataKeys } from '../hosts/keys/data-keys.ts';
 import { readSecretFile } from '../lib/files/secret-file.ts';
-import { SAFEGUARDS, type Safeguard } from '../../src/ledger/settings/setting-types.ts';
+import type { ClusterSetting } from '../../src/ledger/settings/setting-types.ts';
 import { hostTokenNames } from '../../src/ledger/issued/fold-issued.ts';
 import { CA_KEY_NAME } from '../../src/ledger/authorities/authority-types.ts';
 import { DEFAULT_POLICY } from '../../src/ledger/protection/policy.ts';
@@ -16,14 +16,14 @@ import { localZone } from '../../src/dynos/schedule/local-zone.ts';
 import { BY_KITH } from '../lib/by-kith.ts';
 import type { AgentConfig } from './config/config.ts';
 
-export type Founding = { readonly safeguards: readonly Safeguard[]; readonly hasPolicy: boolean };
+export type Founding = { readonly settingsOff?: readonly ClusterSetting[]; readonly hasPolicy: boolean };
 
-/** Writes a cluster's first op, which names its founder, certificate authority, safeguards and first data key. */
+/** Writes a cluster's first op, which names its founder, certificate authority, settings and first data key. */
 export async function foundCluster(
   localPeer: LocalPeer,
   keys: DataKeys,
   { name, foundsWithPolicy, home }: AgentConfig,
-  { safeguards, hasPolicy }: Founding = { safeguards: SAFEGUARDS, hasPolicy: foundsWithPolicy },
+  { settingsOff = [], hasPolicy }: Founding = { hasPolicy: foundsWithPolicy },
 ): Promise<void> {
   const key = keys.create();
   const { certPem, keyPem } = await createClusterCa();
@@ -35,13 +35,11 @@ export async function foundCluster(
     caCert: certPem,
     caKey,
     key,
-    safeguards,
+    // Without a home network, nobody could open `APP.local`, and programs must not take it for their address.
+    settingsOff: home === null ? settingsOff : [...new Set([...settingsOff, 'local-names' as const])],
     ...(hasPolicy && { policy: { ...DEFAULT_POLICY, zone: localZone() } }),
   } as const;
   await localPeer.command(command, BY_KITH);
-  // Without a home network, nobody could open `APP.local`, and programs must not take it for their address.
-  if (home !== null)
-    await localPeer.command({ type: 'safeguard.set', changes: { 'local-names': false } }, BY_KITH);
 }
 
 /**

@@ -3,8 +3,7 @@ import { defineCommand } from '../lib/line/command.ts';
 export default defineCommand({
   ofApp: true,
   args: { user: { is: 'required', summary: 'e-mail address' } },
-  details:
-    "With the safeguard end-links, the user's own apps also lose this app's group, volumes, add-ons and pipeline.",
+  details: "The user's own apps also lose this app's group, volumes, add-ons and pipeline.",
   async run(context) {
     const { api, screen, args } = context;
     const path = await context.appPath(`/collaborators/${encodeURIComponent(args.user)}`);

@@ -7,8 +7,7 @@ export default defineCommand({
   ofApp: true,
   args: { user: { is: 'required', summary: 'e-mail address' } },
   flags: { permissions: PERMISSIONS_FLAG },
-  details:
-    'With the safeguard end-links, removing operate or deploy also ends the links that needed it, as `kith access:remove` does.',
+  details: 'Removing operate or deploy also ends the links that needed it, as `kith access:remove` does.',
   examples: ['kith access:update ada@example.com --permissions deploy,operate --app blog'],
   async run(context) {
     const { api, screen, args, flags } = context;

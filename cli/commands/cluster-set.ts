@@ -1,15 +1,16 @@
-import { SAFEGUARDS } from '../../src/ledger/settings/setting-types.ts';
+import { mustKeepRules } from '../../src/ledger/settings/must-keep-rules.ts';
+import { CLUSTER_SETTINGS, RULES } from '../../src/ledger/settings/setting-types.ts';
 import { HELD_BACK, MAKE_REAL } from '../../src/ledger/settings/standing.ts';
 import { STANDARD_PORTS, type WebPorts } from '../../src/ledger/web-ports/web-port-types.ts';
 import { closedWebPorts } from '../lib/network/web-ports.ts';
-import { CliError, UsageError } from '../lib/line/cli-error.ts';
+import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { nearest } from '../lib/line/suggest.ts';
 import { LOG_HOURS_MAX } from '../../src/ledger/log-retention/retention-types.ts';
 import { keyValue } from '../../src/lib/text/overridden.ts';
-import { DEFAULT_STACK } from '../../src/stacks.ts';
+import { FORMER_SETTINGS_FIELD } from '../../src/previous-release.ts';
 
-const HINT = `Use NAME=on or NAME=off. Available safeguards: ${SAFEGUARDS.join(', ')}. For ports, use web-ports=80,443. For logs, use log-retention=3d`;
+const HINT = `Use NAME=on or NAME=off. Available settings: ${CLUSTER_SETTINGS.join(', ')}. For ports, use web-ports=80,443. For logs, use log-retention=3d`;
 const PORTS = 'web-ports=';
 const DELETES = 'delete-old-backups';
 const RETENTION = 'log-retention=';
@@ -23,18 +24,18 @@ export default defineCommand({
     },
   },
   details:
-    'With web-ports=80,443, every host also serves apps on these ports, until you set it to off. With log-retention=3d, hosts delete log lines after three days instead of seven. With rehearsal=off, a restored cluster becomes the real one. With delete-old-backups=on, it lets backups expire again in the targets of its original.\n\nNAME is a safeguard: a safer rule that new clusters have, and upgraded ones lack. `kith upgrade:finish` explains and offers those that you lack, and `kith help docs/reference/upgrades.md#safeguards` lists all. Turning one on removes nothing: `kith doctor` lists what to check.',
+    'With web-ports=80,443, every host also serves apps on these ports, until you set it to off. With log-retention=3d, hosts delete log lines after three days instead of seven. With rehearsal=off, a restored cluster becomes the real one. With delete-old-backups=on, it lets backups expire again in the targets of its original.\n\nNAME is private-names, local-names, check-releases or patch-stacks. These are on by default, and `kith help docs/reference/settings.md#cluster-settings` explains them.',
   examples: [
-    'kith cluster:set reserve-names=on end-links=on',
+    'kith cluster:set check-releases=off',
     'kith cluster:set web-ports=80,443 local-names=on',
     'kith cluster:set log-retention=2d',
   ],
   async run({ api, args, screen }) {
-    if (args.settings.length === 0) throw new UsageError('No safeguard specified', HINT);
+    if (args.settings.length === 0) throw new UsageError('No setting specified', HINT);
     const {
       rehearsal,
       [DELETES]: deletes,
-      ...safeguards
+      ...settings
     } = Object.fromEntries(
       args.settings
         .filter((text) => !text.startsWith(PORTS) && !text.startsWith(RETENTION))
@@ -48,23 +49,16 @@ export default defineCommand({
       .filter((text) => text.startsWith(RETENTION))
       .map(parseHours)
       .at(-1);
+    mustKeepRules(settings);
     const cluster = await screen.progress(`Setting ${args.settings.join(', ')}`, () =>
       api.patch('/kith/cluster', {
-        safeguards,
+        [FORMER_SETTINGS_FIELD]: settings,
         rehearsal,
         delete_old_backups: deletes,
         web_ports: ports,
         log_retention_hours: hours,
       }),
     );
-    if (ports !== undefined && cluster.web_ports === undefined)
-      throw new CliError('This agent is too old to set web-ports', { hint: 'Upgrade Kith on that host' });
-    if (rehearsal === true && cluster.rehearsal === undefined)
-      throw new CliError('This agent is too old for rehearsals', { hint: 'Upgrade Kith on that host' });
-    if (hours !== undefined && cluster.log_retention_hours === undefined)
-      throw new CliError('This agent is too old to set log-retention', { hint: 'Upgrade Kith on that host' });
-    if (deletes !== undefined && cluster.delete_old_backups === undefined)
-      throw new CliError(`This agent is too old to set ${DELETES}`, { hint: 'Upgrade Kith on that host' });
     if (deletes === true)
       screen.warn(
         'From its next backup on, each schedule deletes the backups that it does not keep, also those from before the restore. See `kith backups`',
@@ -73,14 +67,8 @@ export default defineCommand({
       screen.warn(
         `A rehearsal holds back ${HELD_BACK}. Dynos cannot connect to anything outside the cluster, unless they run without Docker or in the host's network. To end the rehearsal, run ${MAKE_REAL}`,
       );
-    if (hours !== undefined && cluster.log_retention_hours === null)
-      screen.warn('log-retention has no effect until you run `kith cluster:set week-of-logs=on`');
     if (ports != null) for (const problem of await closedWebPorts(api, ports)) screen.warn(problem);
-    const stacks =
-      safeguards['newest-stack'] === true ? await api.get('/kith/stacks').catch(() => null) : null;
-    if (stacks?.default === DEFAULT_STACK.name)
-      screen.warn(`newest-stack has no effect yet: new apps still get ${stacks.default}. See \`kith stack\``);
-    if (safeguards['private-names'] === false)
+    if (settings['private-names'] === false)
       screen.warn(
         "The apps' default hostnames answer everyone who reaches a host, unless an app has its own rules",
       );
@@ -110,8 +98,8 @@ function parseHours(text: string): number {
 }
 
 function parseSetting(text: string): readonly [string, boolean] {
-  const names = [...SAFEGUARDS, 'rehearsal', DELETES];
-  const name = names.find((each) => text === `${each}=on` || text === `${each}=off`);
+  const names = [...CLUSTER_SETTINGS, 'rehearsal', DELETES];
+  const name = [...names, ...RULES].find((each) => text === `${each}=on` || text === `${each}=off`);
   if (name !== undefined) return [name, text.endsWith('=on')];
   const meant = nearest(text.replace(/=.*/s, ''), names);
   throw new UsageError(

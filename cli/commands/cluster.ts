@@ -1,11 +1,14 @@
 import { fingerprintOf } from '../lib/api/cluster-tls.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { exactDuration } from '../../src/lib/text/duration.ts';
+import { CLUSTER_SETTINGS } from '../../src/ledger/settings/setting-types.ts';
+import { FORMER_SETTINGS_FIELD } from '../../src/previous-release.ts';
 
 export default defineCommand({
   async run({ api, screen }) {
     const cluster = await api.get('/kith/cluster');
     if (screen.isJson) return screen.json(cluster);
+    const settings = cluster.settings ?? cluster[FORMER_SETTINGS_FIELD];
     screen.heading(cluster.name);
     screen.line();
     screen.facts({
@@ -16,10 +19,7 @@ export default defineCommand({
       'Web ports': cluster.web_ports == null ? 'off' : `${cluster.web_ports.http},${cluster.web_ports.https}`,
       'Log retention':
         cluster.log_retention_hours == null ? undefined : exactDuration(cluster.log_retention_hours * 3_600),
-      Safeguards:
-        Object.entries(cluster.safeguards ?? {})
-          .map(([name, isOn]) => `${name}=${isOn ? 'on' : 'off'}`)
-          .join(' ') || 'none',
+      Settings: CLUSTER_SETTINGS.map((name) => `${name}=${settings[name] === true ? 'on' : 'off'}`).join(' '),
       ...(cluster.needs && { 'Needs format': `${cluster.needs.format} (${cluster.needs.feature})` }),
     });
     screen.line();

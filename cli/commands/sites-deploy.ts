@@ -39,6 +39,10 @@ export default defineCommand({
       pairs: (word) => word.split(',').flatMap((each) => keyValue(each)),
     },
     unhold: { kind: 'list', value: 'SITES', summary: 'let held sites follow the rollout again' },
+    'go-back': {
+      value: 'WHEN',
+      summary: 'when a site leaves a failed release: "always", or "safe" to spare volumes (default)',
+    },
     retry: { kind: 'boolean', summary: 'start the rollout again from the first sites' },
     off: { kind: 'boolean', summary: 'stop the app at all sites, and keep their data' },
     kith: { kind: 'boolean', summary: 'apply the flags to upgrades of Kith instead of an app' },
@@ -60,6 +64,7 @@ export default defineCommand({
     const ofApp = {
       ...(holds && { holds }),
       ...(flags.at !== undefined && { at: flags.at === 'any' ? null : flags.at }),
+      ...(flags['go-back'] !== undefined && { always_go_back: parseGoBack(flags['go-back']) }),
       ...(args.quantities.length > 0 && {
         quantities: Object.fromEntries(args.quantities.map(parseQuantity)),
       }),
@@ -77,18 +82,21 @@ export default defineCommand({
         'To stop at some sites, name the others with --to',
       );
     if (flags.kith && Object.keys(ofApp).length > 0)
-      throw new UsageError('--at, --hold, --unhold and numbers of dynos apply only to apps');
+      throw new UsageError('--at, --go-back, --hold, --unhold and numbers of dynos apply only to apps');
 
     const path = flags.kith
       ? ('/kith/upgrade/rollout' as const)
       : (`/kith/apps/${encodeURIComponent(await context.app())}/rollout` as const);
     const before = await api.get(path);
+    if ('always_go_back' in ofApp && before.always_go_back === undefined)
+      throw new CliError('This agent is too old for --go-back', { hint: 'See `kith help upgrade`' });
     // A hold alone must not start an app that was turned off.
     const isOnlyHold = Object.keys(settings).join() === 'holds' && skip === undefined && !flags.retry;
     const change = { ...settings, ...(!isOnlyHold && { enabled: !flags.off }) };
     await confirmStops(context, before.name, stoppedSites(before, change), flags.confirm);
     const isOnlyTiming =
-      hasSettings && Object.keys(settings).every((key) => ['holds', 'at', 'wait_seconds'].includes(key));
+      hasSettings &&
+      Object.keys(settings).every((key) => ['holds', 'at', 'wait_seconds', 'always_go_back'].includes(key));
     let rollout = before;
     // A retry alone needs fewer rights than a change.
     if (hasSettings || !flags.retry) {
@@ -125,6 +133,7 @@ function printPlan(
     `${name} goes to ${to?.join(', ') ?? 'all sites'}. Each release must first be live at ${first.join(', ')}${wait}`,
   );
   if (at !== null) screen.line(`Sites switch at: ${at}`);
+  if (rollout.always_go_back === true) screen.line('Sites always go back from a failed release');
   if (skip.length > 0) screen.line(`Skipped: ${skip.join(', ')}`);
   if (before.state === 'off' || !isOnlyTiming)
     for (const thing of leftOut) screen.warn(`Sites do not get the app's ${thing}`);
@@ -158,6 +167,11 @@ function parseQuantity(word: string): readonly [string, number] {
   if (type === undefined)
     throw new UsageError(`Expected TYPE=NUMBER, got "${word}"`, 'To name sites, use --first or --to');
   return [type, Number(quantity)];
+}
+
+function parseGoBack(text: string): boolean {
+  if (text === 'always' || text === 'safe') return text === 'always';
+  throw new UsageError(`Expected "always" or "safe" for --go-back, got "${text}"`);
 }
 
 function parseWait(text: string): number {

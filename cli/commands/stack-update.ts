@@ -14,7 +14,7 @@ import { defineCommand } from '../lib/line/command.ts';
 export default defineCommand({
   args: { stack: { is: 'optional', summary: 'stack to update (default: all)' } },
   details:
-    'One host of each architecture asks apt for newer packages, and makes a new image if there are any. Major versions stay. The command waits for the image, and exits with 1 if an update fails. With the safeguard patch-stacks, Kith does this each week.',
+    'One host of each architecture asks apt for newer packages, and makes a new image if there are any. Major versions stay. The command waits for the image, and exits with 1 if an update fails. With the setting patch-stacks, Kith does this each week.',
   examples: ['kith stack:update', 'kith stack:update debian-13'],
   async run({ api, screen, args }) {
     await api.post('/kith/stacks/update', { stack: args.stack });

@@ -11,7 +11,6 @@ import {
   type Batch,
 } from '../../src/hosts/upgrades/finish/step-lists.ts';
 import { UPGRADE_STEPS } from '../../src/hosts/upgrades/upgrade-steps.ts';
-import { orAbsent } from '../lib/api/or-absent.ts';
 import { ApiError, CliError, UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { askYesOrNo, confirm } from '../lib/line/confirm.ts';
@@ -19,6 +18,7 @@ import type { Context } from '../lib/line/context.ts';
 import { checkSubjects, warnIfTurnedOff } from '../lib/hosts/upgrade/check-subjects.ts';
 import { printSteps, printStepsInShort, progressText } from '../lib/hosts/upgrade/print-steps.ts';
 import { listSome } from '../../src/lib/text/list-some.ts';
+import { isRetiredStep } from '../../src/ledger/upgrades/retired-steps.ts';
 
 /** A look may cross the site's uplink. */
 const SITE_POLL_MS = 2_000;
@@ -32,11 +32,11 @@ export default defineCommand({
     confirm: confirmFlag('WORD', 'the word "upgrade", to apply the steps without a question'),
   },
   details:
-    'An upgrade keeps the settings and database scripts that the cluster had. This shows how it differs from a new cluster, and applies the steps after one confirmation. Sites follow one after another. Exits with 1 if a confirmed step is not done; run it again to continue. To apply a declined step, name it.',
+    'An upgrade keeps the protection policy and database scripts that the cluster had. This shows how it differs from a new cluster, and applies the steps after one confirmation. Sites follow one after another. Exits with 1 if a confirmed step is not done; run it again to continue. To apply a declined step, name it.',
   examples: [
     'kith upgrade:finish',
     'kith upgrade:finish --confirm upgrade',
-    'kith upgrade:finish strict-root --decline',
+    'kith upgrade:finish protection --decline',
   ],
   async run(context) {
     const { args, flags, screen, world } = context;
@@ -104,11 +104,7 @@ function getSteps({ api }: Context, site: string | null): Promise<UpgradeStepsRe
 }
 
 async function readSteps(context: Context, site: string | null): Promise<UpgradeStepsResource> {
-  const list = await orAbsent(getSteps(context, null));
-  if (list === null)
-    throw new CliError("This peer's agent is older than Kith 0.10.0, so it has no steps to finish", {
-      hint: 'Upgrade the cluster first. See `kith help upgrade`',
-    });
+  const list = await getSteps(context, null);
   if (site === null) return list;
   const atSite = onlyAt(await getSteps(context, site), site);
   if (atSite.sites?.length === 0) throw new UsageError('--site needs the name of a site', 'See `kith sites`');
@@ -150,7 +146,9 @@ function onlyNamed(
   );
   // The agent may be newer than this command.
   const kinds = batchesOf(named, () => true).flatMap(({ steps }) => steps.map(kindOf));
-  const unknown = names.find((id) => ![...kinds, ...Object.keys(UPGRADE_STEPS)].includes(kindOf({ id })));
+  const unknown = names.find(
+    (id) => !isRetiredStep(id) && ![...kinds, ...Object.keys(UPGRADE_STEPS)].includes(kindOf({ id })),
+  );
   if (unknown === undefined) return named;
   throw new UsageError(`Unknown step "${unknown}"`, 'See `kith upgrade:finish --dry-run`');
 }

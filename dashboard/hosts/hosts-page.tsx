@@ -8,6 +8,7 @@ import { useStore } from '../lib/store.ts';
 import { Paragraphs, Title } from '../parts/basics.tsx';
 import { Notice } from '../parts/notice.tsx';
 import type { PageProps } from '../props.ts';
+import { ClusterSettings } from './cluster-settings.tsx';
 import { Exposed } from './exposed.tsx';
 import { HostActions } from './host-actions.tsx';
 import { Invite } from './invite.tsx';
@@ -47,6 +48,7 @@ export function HostsPage({ overview }: PageProps): VNode {
         ))}
       </div>
       {overview.sees_cluster && apps.length > 0 && <Losses />}
+      {mayAdminister() && <ClusterSettings />}
       {mayAdminister() && <Upgrade />}
       {mayAdminister() && <UpgradeSteps />}
     </>

@@ -50,7 +50,6 @@ const BUTTONS: Readonly<Record<Remedy['type'], string | null>> = {
   run_job: 'schedule:run',
   schedule_backups: 'backups:schedule',
   separate_redis: 'redis:separate',
-  set_safeguard: 'cluster:set',
   start_process: 'ps:scale',
   stop_dyno: 'ps:stop',
   tell_url: 'catalogue:(set|update)',

@@ -5,33 +5,11 @@ import { STARTED, type Step } from './step.ts';
 import type { ClusterRemedy } from '../../src/monitoring/problems/remedy.ts';
 import { issuedPath } from '../../src/api/people/describe-passes.ts';
 
-const SAFEGUARDS = {
-  'private-names': {
-    label: 'Make names private',
-    effect: 'Visitors from the internet will reach only apps that have a custom domain.',
-  },
-  'reserve-names': { label: 'Reserve the names', effect: 'Only admins will be able to take these names.' },
-  'end-links': {
-    label: 'End such links',
-    effect: "From now on, a user who loses access to an app also loses their own apps' links to it.",
-  },
-  'strict-root': {
-    label: 'Lock such apps',
-    effect:
-      'Only admins will be able to change apps that have a device such as a disk, or that write to the files of an app that equals root.',
-  },
-} as const;
-
 /** Null for a remedy of a newer agent. */
 export function clusterStep(
   remedy: Exclude<ClusterRemedy, { type: 'update_server' | 'separate_redis' }>,
 ): Step | null {
   switch (remedy.type) {
-    case 'set_safeguard':
-      return {
-        ...SAFEGUARDS[remedy.safeguard],
-        run: () => api.patch('/kith/cluster', { safeguards: { [remedy.safeguard]: true } }),
-      };
     case 'build_stack':
       return {
         label: 'Build the stack',

@@ -38,7 +38,7 @@ import type { SiteBody, SiteCommand } from './sites/site-types.ts';
 import type { TheftBody, TheftCommand } from './thefts/theft-types.ts';
 import type { TrafficBody, TrafficCommand } from './traffic/traffic-types.ts';
 import type { CredentialBody, CredentialCommand } from './credentials/credential-types.ts';
-import type { SafeguardBody, SafeguardCommand } from './settings/setting-types.ts';
+import type { SettingBody, SettingCommand } from './settings/setting-types.ts';
 import type { ProtectionBody, ProtectionCommand } from './protection/protection-types.ts';
 import type { WebPortsBody, WebPortsCommand } from './web-ports/web-port-types.ts';
 import type { EventBody, EventCommand } from './events/event-types.ts';
@@ -77,7 +77,7 @@ export type Areas = {
   readonly rollouts: Area<RolloutBody, RolloutCommand>;
   readonly credentials: Area<CredentialBody, CredentialCommand>;
   readonly protection: Area<ProtectionBody, ProtectionCommand>;
-  readonly safeguards: Area<SafeguardBody, SafeguardCommand>;
+  readonly settings: Area<SettingBody, SettingCommand>;
   readonly sites: Area<SiteBody, SiteCommand>;
   readonly thefts: Area<TheftBody, TheftCommand>;
   readonly traffic: Area<TrafficBody, TrafficCommand>;

@@ -42,7 +42,7 @@ import { siteArea } from './sites/site-area.ts';
 import { theftArea } from './thefts/theft-area.ts';
 import { trafficArea } from './traffic/traffic-area.ts';
 import { credentialArea } from './credentials/credential-area.ts';
-import { safeguardArea } from './settings/setting-area.ts';
+import { settingArea } from './settings/setting-area.ts';
 import { protectionArea } from './protection/protection-area.ts';
 import { webPortArea } from './web-ports/web-port-area.ts';
 import { zoneArea } from './zones/zone-area.ts';
@@ -81,7 +81,7 @@ const AREAS: { readonly [Name in keyof Areas]: Area<Areas[Name]['body'], Areas[N
   rollouts: rolloutArea,
   credentials: credentialArea,
   protection: protectionArea,
-  safeguards: safeguardArea,
+  settings: settingArea,
   sites: siteArea,
   thefts: theftArea,
   traffic: trafficArea,

@@ -39,14 +39,7 @@ import { NO_THEFTS, type Thefts } from './thefts/theft-types.ts';
 import type { View } from './view.ts';
 import { NO_HTTPS, toHttps, type HttpsState } from './https/fold-https.ts';
 import { toUpgrade, type UpgradeState } from './upgrades/fold-upgrade.ts';
-import {
-  toLaterSafeguards,
-  toReleaseCheck,
-  toSafeguards,
-  toSettings,
-  type SafeguardsState,
-  toStanding,
-} from './settings/fold-settings.ts';
+import { foundedWith, type SettingsState, toSettings } from './settings/fold-settings.ts';
 import { toProtection } from './protection/policy.ts';
 import type { Policy } from './protection/protection-types.ts';
 import type { Register } from './register.ts';
@@ -118,7 +111,7 @@ export type ClusterState = {
   readonly folderBackups?: FolderBackupsState;
   readonly https: HttpsState;
   readonly steps: StepsState;
-  readonly safeguards: SafeguardsState;
+  readonly settings: SettingsState;
   readonly protection: Register<Policy>;
   readonly webPorts: Register<WebPorts | null>;
   readonly logHours: Register<number>;
@@ -160,7 +153,7 @@ export function emptyState(): FoldState {
     addresses: new Map(),
     folders: new Map(),
     https: NO_HTTPS,
-    safeguards: new Map(),
+    settings: new Map(),
     protection: [],
     webPorts: [],
     logHours: [],
@@ -195,10 +188,6 @@ export function toView(
   const { access } = state;
   const hasSameAccess = previous?.state.access === access;
   const hasSameMembers = previous?.membership === membership;
-  const hasSameSafeguards = hasSameMembers && previous.state.safeguards === state.safeguards;
-  const laterSafeguards = hasSameSafeguards
-    ? previous.view.laterSafeguards
-    : founding && toLaterSafeguards(state.safeguards, founding.body.safeguards);
   return {
     cluster: founding?.cluster ?? null,
     clusterName: founding?.body.name ?? '',
@@ -232,12 +221,8 @@ export function toView(
     providers:
       previous?.state.providers === state.providers ? previous.view.providers : toProviders(state.providers),
     https: previous?.state.https === state.https ? previous.view.https : toHttps(state.https),
-    safeguards: hasSameSafeguards ? previous.view.safeguards : toSafeguards(state.safeguards),
-    settings: hasSameSafeguards ? previous.view.settings : toSettings(state.safeguards),
-    ...(laterSafeguards && { laterSafeguards }),
+    ...toSettings(state.settings)(foundedWith(founding)),
     ...toProtection(state.protection),
-    ...toStanding(state.safeguards),
-    ...toReleaseCheck(state.safeguards),
     ...(state.sites.keys.length + state.sites.links.size > 0 && { sites: toSites(state.sites) }),
     ...(state.thefts.hosts.size > 0 && { thefts: state.thefts }),
     webPorts: state.webPorts[0]?.value ?? null,

@@ -19,7 +19,7 @@ import type { Https } from './https/https-types.ts';
 import type { KeptProjects } from './projects/project-types.ts';
 import type { Rollout, Subject } from './rollouts/rollout-types.ts';
 import type { StepRecord, Upgrade } from './upgrades/upgrade-types.ts';
-import type { ClusterSetting, ClusterStanding, Safeguard } from './settings/setting-types.ts';
+import type { ClusterSetting, ClusterStanding, SettingOrRule } from './settings/setting-types.ts';
 import type { WebPorts } from './web-ports/web-port-types.ts';
 import type { Sites } from './sites/site-types.ts';
 import type { Thefts } from './thefts/theft-types.ts';
@@ -80,9 +80,11 @@ export type View = {
   /** The settings that are on. */
   readonly settings: ReadonlySet<ClusterSetting>;
   /** The safeguards that are on. */
-  readonly safeguards: ReadonlySet<Safeguard>;
-  /** The safeguards that are newer than the cluster, and whether an admin has set them. Absent if there are none. */
-  readonly laterSafeguards?: ReadonlyMap<Safeguard, 'open' | 'chosen'>;
+  readonly safeguards: ReadonlySet<SettingOrRule>;
+  /** What the command `settings.migrate` has yet to write. Absent once that is nothing. */
+  readonly unmigrated?: ReadonlySet<SettingOrRule>;
+  /** Set if the founder had no protection policy, or did not record `--protection off`. */
+  readonly policyAtFounding?: 'absent' | 'unrecorded';
   /** Absent until the cluster has a policy. Read it with `policyOf`. */
   readonly protection?: Policy;
   /** Absent in a real cluster. */

@@ -302,7 +302,7 @@ function happen(peers: readonly TestPeer[], peer: TestPeer, n: number, what: Hap
       peer.try({ type: 'zone.set', zone: 'example.org', user: null, isSet: what.do === 'add zone' });
       return;
     case 'switch safeguard':
-      peer.try({ type: 'safeguard.set', changes: { 'end-links': !peer.view.safeguards.has('end-links') } });
+      peer.try({ type: 'settings.set', changes: { 'end-links': !peer.view.safeguards.has('end-links') } });
       return;
     case 'unknown':
       peer.write({ kind: 'app.sing' });

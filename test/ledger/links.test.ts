@@ -13,7 +13,7 @@ const [ADA, BOB] = ['ada@example.com', 'bob@example.com'];
 const PIPELINE = appId(50) as string as PipelineId;
 const VOLUME = appId(51) as string as VolumeId;
 const ALL = ['group', 'share', 'attachment', 'pipeline'];
-const END_LINKS: Command = { type: 'safeguard.set', changes: { 'end-links': true } };
+const END_LINKS: Command = { type: 'settings.set', changes: { 'end-links': true } };
 
 function access(n: number, user: string, permissions: readonly Permission[] | null): Command {
   return { type: 'collaborator.set', app: appId(n), user, permissions };
@@ -159,7 +159,7 @@ test('a cluster starts with the safeguards that its founding op lists', () => {
   const ca = { caCert: 'cert', caKey: sealed('key') };
   peer.run({ type: 'cluster.found', name: 'home', peer: peer.id, ...ca, key: 'k1', safeguards: SAFEGUARDS });
   expect(peer.view.safeguards).toEqual(new Set(SAFEGUARDS));
-  peer.run({ type: 'safeguard.set', changes: { 'end-links': false } });
+  peer.run({ type: 'settings.set', changes: { 'end-links': false } });
   expect(peer.view.safeguards.has('end-links')).toBe(false);
   expect(clusterWithApp(1)[0]?.view.safeguards.size).toBe(0);
 });

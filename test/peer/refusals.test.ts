@@ -62,7 +62,7 @@ test.for([true, false])(
 
 test('the router learns which names are private, which dynos are guarded and which networks are allowed', () => {
   const [self] = benches(1) as [Bench];
-  self.command({ type: 'safeguard.set', changes: { 'private-names': true } });
+  self.command({ type: 'settings.set', changes: { 'private-names': true } });
   const apps = new Map([['blog', { routing: new Map([['allow', 'home']]) }]]);
   const dynos = new Map(['blog', 'shop'].map((app) => [app, { dyno: app, slot: { app } }]));
   expect(

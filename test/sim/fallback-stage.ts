@@ -71,7 +71,7 @@ export class FallbackStage extends Stage {
     super(peers, seed, kinds);
     this.hasPolicy = false;
     const at = this.peer(0);
-    this.do(at, { type: 'safeguard.set', changes: { 'check-releases': true, 'strict-deploys': isStrict } });
+    this.do(at, { type: 'settings.set', changes: { 'check-releases': true, 'strict-deploys': isStrict } });
     this.id = this.create(at, 'shop');
     this.ship('good');
     this.scale({ web, worker: 1 });

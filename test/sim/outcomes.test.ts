@@ -124,7 +124,7 @@ function answering(first: number | null, { peers = 1, seed = 1, isChecked = true
   const peer = stage.peer(0);
   stage.status = first;
   stage.lookEveryMs = 500;
-  stage.do(peer, { type: 'safeguard.set', changes: { 'check-releases': isChecked } });
+  stage.do(peer, { type: 'settings.set', changes: { 'check-releases': isChecked } });
   stage.reach('live', 15_000);
   const change = (status: number | null): void => {
     [stage.oldStatus, stage.status] = [stage.status, status];

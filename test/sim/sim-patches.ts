@@ -43,7 +43,7 @@ export class SimPatches {
 
   constructor(stage: Stage, isOn = true) {
     this.#stage = stage;
-    stage.do(stage.peer(0), { type: 'safeguard.set', changes: { 'patch-stacks': isOn } });
+    stage.do(stage.peer(0), { type: 'settings.set', changes: { 'patch-stacks': isOn } });
     this.publish('first', stage.peers);
     stage.run(2_000);
     for (const peer of stage.peers) peer.crash('power-off');

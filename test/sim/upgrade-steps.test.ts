@@ -30,7 +30,7 @@ function nextCommand(sight: StepSight): Command | null {
 function turnOff(view: View, id: Id): Command {
   return id === 'protection'
     ? { type: 'protection.set', policy: changedPolicy(policyOf(view), { enabled: false }) }
-    : { type: 'safeguard.set', changes: { [id]: false } };
+    : { type: 'settings.set', changes: { [id]: false } };
 }
 
 test.each(STAGE_SEEDS)(

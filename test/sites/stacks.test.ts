@@ -71,7 +71,7 @@ function holdBack(peer: TestPeer): void {
 function patched(sites = 1): TestPeer {
   const peer = cluster(1)[0] as TestPeer;
   setUpChain(peer, sites);
-  peer.run({ type: 'safeguard.set', changes: { 'patch-stacks': true } });
+  peer.run({ type: 'settings.set', changes: { 'patch-stacks': true } });
   peer.run({ type: 'release.deploy', app: TILL, slug: SLUG, description: '' });
   peer.run({ type: 'formation.scale', app: TILL, updates: [{ type: 'web', quantity: 1 }] });
   setStack(peer, 'b', 20);
@@ -254,7 +254,7 @@ test('a site leaves only those stacks to its office that the office patches', ()
       key,
     );
   expect([gets(KEY), gets('arm64/trixie')]).toEqual([true, false]);
-  office.run({ type: 'safeguard.set', changes: { 'patch-stacks': false } });
+  office.run({ type: 'settings.set', changes: { 'patch-stacks': false } });
   expect(gets(KEY)).toBe(false);
 });
 

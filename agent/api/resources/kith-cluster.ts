@@ -10,12 +10,7 @@ import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { spreadOf } from './inventory.ts';
-import {
-  FORMAT_WITH_VERIFIED_COPIES,
-  FORMAT_WITH_WAYS_IN,
-  FORMAT_WITH_SAFE_DEFAULTS,
-  FORMAT_WITH_FALLBACKS,
-} from '../../../src/ledger/format.ts';
+import { FORMAT_WITH_SAFE_DEFAULTS } from '../../../src/ledger/format.ts';
 import { lossesOf } from './live-copies.ts';
 import { mustBeFreeOfKith } from '../../../src/network/local-names/agent-ports.ts';
 import { doctorResource, type DoctorResource } from '../../../src/monitoring/problems/doctor.ts';
@@ -23,8 +18,7 @@ import { ownSight } from '../../../src/monitoring/problems/sight.ts';
 import { programSight } from './program-sight.ts';
 import { issuerOf } from '../sign-in/issuer-of.ts';
 import { openSteps } from './upgrade-steps.ts';
-import { formatForSafeguard } from '../../../src/ledger/settings/safeguard-formats.ts';
-import { SAFEGUARDS } from '../../../src/ledger/settings/setting-types.ts';
+import { mustKeepRules } from '../../../src/ledger/settings/must-keep-rules.ts';
 import { lookAtSilentHosts } from './evidence.ts';
 import { isRehearsal, REHEARSAL_HINT } from '../../../src/ledger/settings/standing.ts';
 import { mustHaveFormat } from '../../../src/upgraded.ts';
@@ -52,6 +46,7 @@ function show({ api: { localPeer, config } }: ApiRequest): Reply<ClusterResource
 async function update(
   request: ApiRequest,
   {
+    settings,
     safeguards,
     rehearsal,
     delete_old_backups: deletes,
@@ -59,14 +54,8 @@ async function update(
     log_retention_hours: hours,
   }: BodyOf<typeof clusterEndpoints.update>,
 ): Promise<Reply<ClusterResource>> {
-  for (const name of SAFEGUARDS)
-    if (safeguards[name] === true) request.mustHaveUpgraded(...formatForSafeguard(name));
-  if (ports != null) {
-    request.mustHaveUpgraded(FORMAT_WITH_WAYS_IN, "the cluster's ports for apps");
-    mustBeFreeOfKith(ports, request.peers());
-  }
-  if (rehearsal === true) request.mustHaveUpgraded(FORMAT_WITH_VERIFIED_COPIES, 'rehearsals');
-  if (hours !== undefined) request.mustHaveUpgraded(FORMAT_WITH_FALLBACKS, 'how long logs are kept');
+  mustKeepRules(safeguards);
+  if (ports != null) mustBeFreeOfKith(ports, request.peers());
   if (deletes === false)
     mustHaveFormat(request.view(), FORMAT_WITH_SAFE_DEFAULTS, 'set delete-old-backups=off');
   if (deletes === true && (rehearsal ?? isRehearsal(request.view())))
@@ -78,7 +67,7 @@ async function update(
   // The ports come first, because only they can be refused.
   if (ports !== undefined) await request.command({ type: 'web.ports', ports });
   if (hours !== undefined) await request.command({ type: 'logs.retention', hours });
-  await request.command({ type: 'safeguard.set', changes: safeguards });
+  await request.command({ type: 'settings.set', changes: { ...safeguards, ...settings } });
   if (rehearsal !== undefined)
     await request.command({ type: 'cluster.standing', standing: rehearsal ? 'rehearsal' : 'real' });
   if (deletes !== undefined) await request.command({ type: 'backup.spare', isOn: !deletes });

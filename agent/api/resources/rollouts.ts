@@ -33,6 +33,8 @@ import type { SiteChange } from '../../../src/api/sites/site-change.ts';
 import { editionToHold } from '../../../src/sites/rollouts/edition-to-hold.ts';
 import { siteChanges } from '../../../src/sites/rollouts/site-changes.ts';
 import { intendedRelease } from '../../../src/ledger/releases/current-release.ts';
+import { FORMAT_WITH_SAFE_DEFAULTS } from '../../../src/ledger/format.ts';
+import { mustHaveFormat } from '../../../src/upgraded.ts';
 
 type Update = BodyOf<typeof rolloutEndpoints.update>;
 
@@ -61,6 +63,8 @@ function present({ api: { localPeer, siteLinks } }: ApiRequest, subject: Subject
 
 async function update(request: ApiRequest, subject: Subject, body: Update): Promise<Reply<RolloutResource>> {
   const view = request.view();
+  if (body.always_go_back === true)
+    mustHaveFormat(view, FORMAT_WITH_SAFE_DEFAULTS, 'let sites always go back');
   const before = planOf(view, subject);
   const idsOf = (names: readonly string[]): readonly SiteId[] =>
     [...new Set(names.map((name) => mustRunApps(view, name)))].sort();
@@ -71,6 +75,7 @@ async function update(request: ApiRequest, subject: Subject, body: Update): Prom
     ...(body.skip && { skip: idsOf(body.skip) }),
     ...(body.wait_seconds !== undefined && { waitSeconds: body.wait_seconds }),
     ...(body.at !== undefined && { at: body.at === null ? null : parseSchedule(body.at).cron }),
+    ...(body.always_go_back !== undefined && { alwaysGoesBack: body.always_go_back }),
     ...(body.holds && { holds: holdsAfter(request, subject, body.holds) }),
     ...(body.quantities && { quantities: { ...before.quantities, ...body.quantities } }),
   };

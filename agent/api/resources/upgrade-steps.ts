@@ -6,7 +6,6 @@ import { type ApiRequest, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { allVolumes } from '../../../src/data/backups/obstacles.ts';
-import { predates } from '../../../src/ledger/settings/fold-settings.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
 
 const MEASURE_MS = 3_000;
@@ -32,7 +31,7 @@ export async function openSteps(request: ApiRequest): Promise<{ upgrade_steps?: 
 /** Only the list that an admin confirms is worth waking the disks. Late sizes appear in later lists. */
 async function measureForPolicy({ api }: ApiRequest): Promise<void> {
   const view = api.localPeer.view();
-  if (view.protection !== undefined || !predates(view, 'merge-events') || view.steps?.has('protection'))
+  if (view.protection !== undefined || view.policyAtFounding === undefined || view.steps?.has('protection'))
     return;
   await unlessLate(api.dataSizes.measureVolumes(allVolumes(view)), MEASURE_MS);
 }

@@ -7,7 +7,7 @@ import type { UpgradeStepsResource } from '../../../src/api/hosts/upgrade-step.t
 import { foreignText } from '../../../src/api/sites/base-part.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { tunnelService } from '../../../src/sites/tunnel/tunnel-service.ts';
-import { AWAY, explainSteps, refusedSettings, UNREPORTED } from '../../../src/sites/upgrades/site-steps.ts';
+import { AWAY, explainSteps, refusedSteps, UNREPORTED } from '../../../src/sites/upgrades/site-steps.ts';
 import { reportedStep, reportSteps } from '../../../src/sites/upgrades/steps-part.ts';
 import type { StepWish } from '../../../src/hosts/upgrades/choose-steps.ts';
 import { isUnderWay } from '../../../src/hosts/upgrades/finish/step-lists.ts';
@@ -59,7 +59,7 @@ export async function stepsAtSite(
       cause,
     });
   });
-  const refused = refusedSettings(api.localPeer.view(), list.steps);
+  const refused = refusedSteps(list.steps);
   if ('steps' in answer) return listWith(explainSteps(reportSteps(answer.steps), refused), null);
   if (status === 404 && reported.length === 0) return listWith([], UNREPORTED);
   throw new PlatformError(

@@ -22,6 +22,8 @@ import { BY_KITH } from '../../lib/by-kith.ts';
 import type { DataDir } from '../data-dir.ts';
 import type { Founding } from '../found.ts';
 import type { ListenPorts } from '../past.ts';
+import { awaitsMigration } from '../../../src/ledger/settings/fold-settings.ts';
+import { CLUSTER_SETTINGS } from '../../../src/ledger/settings/setting-types.ts';
 
 const FILE = 'fresh-start';
 /** The keys, and the files that describe the cluster of those keys. */
@@ -65,7 +67,7 @@ export function decideFreshStart(dir: DataDir, view: View): void {
   const start = readFreshStart(dir);
   if (start?.step !== 'asked' || !isUnused(view, parseSiteInvite(start.invite)) || hasUserFiles(dir)) return;
   const kept = {
-    safeguards: [...view.safeguards],
+    settingsOff: CLUSTER_SETTINGS.filter((name) => !view.settings.has(name) && !awaitsMigration(view, name)),
     hasPolicy: view.protection !== undefined,
     webPorts: view.webPorts,
     stackOrder: view.stackOrder,

@@ -14,7 +14,7 @@ import type { DiskFact } from '../../../src/facts.ts';
 import { isPointSchedule } from '../../../src/ledger/backups/point-schedules.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { measuredBytes } from '../../lib/measured-bytes.ts';
-import { enforcesReserve, reserveMiB, USB_HINT } from '../../../src/lib/limits/disk-reserve.ts';
+import { reserveMiB, USB_HINT } from '../../../src/lib/limits/disk-reserve.ts';
 import { DIRECT_CALLS } from './folder-helper/file-calls.ts';
 import { helperCalls } from './folder-helper/helper-calls.ts';
 
@@ -55,15 +55,13 @@ export async function mustLeaveRoom(
 ): Promise<number> {
   const { localPeer } = parts;
   const { target, isInherited } = schedule;
-  const mayUseReserve = isManual || !enforcesReserve(localPeer.view());
-  if (mayUseReserve && (isInherited !== true || target.type !== 'peer' || isPointSchedule(schedule)))
-    return 0;
+  if (isManual && (isInherited !== true || target.type !== 'peer' || isPointSchedule(schedule))) return 0;
   const keeper = await hostSharingDisk(parts, target);
   const host = localPeer.peers().find(({ peer }) => peer === keeper)?.facts;
   if (host?.disk === undefined) return 0;
   const mib = reserveMiB(host.disk.totalMiB);
   if (await hasRoom(parts, schedule, host.disk, signal))
-    return mayUseReserve ? 0 : Math.max(0, mib - (target.type === 'peer' ? FLOOR_MIB : 0)) * MIB;
+    return isManual ? 0 : Math.max(0, mib - (target.type === 'peer' ? FLOOR_MIB : 0)) * MIB;
   const view = localPeer.view();
   const isCovered = volumesOfSchedule(view, schedule).some(
     (owned) => coveringSchedules(view, owned).length > 0,

@@ -18,6 +18,7 @@ import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
 import type { PeerService } from '../../lib/peer-service/service.ts';
 import { readChoice, updateChoice } from './choice.ts';
+import { keepMigrated, type MigrationParts } from './keep-migrated.ts';
 import { outcomeHere, prepare, type Outcome } from './prepare.ts';
 import { settleTrial } from './trial.ts';
 import type { UpgradeParts } from './upgrade-parts.ts';
@@ -35,7 +36,7 @@ const turnService: PeerService<{ readonly upgrade: string }, boolean> = {
   reply: z.boolean(),
 };
 
-export function followUpgrades(parts: UpgradeParts & { readonly addons: ServerApps }): void {
+export function followUpgrades(parts: UpgradeParts & MigrationParts & { readonly addons: ServerApps }): void {
   const { config, localPeer, chores } = parts;
   const startedAt = performance.now();
   const isHolding = ({ reports }: Upgrade): boolean =>
@@ -64,7 +65,10 @@ export function followUpgrades(parts: UpgradeParts & { readonly addons: ServerAp
     retry: { firstMs: RETRY_MS, maxMs: RETRY_MS },
     withinMs: UNTIL_STUCK,
     async run() {
-      if (phase === 'trial') phase = (await settleTrial(parts)) ? 'following' : 'switching';
+      if (phase === 'trial') {
+        phase = (await settleTrial(parts)) ? 'following' : 'switching';
+        if (phase === 'following') keepMigrated(parts);
+      }
       if (phase === 'following' && (await takeStep())) phase = 'switching';
       if (phase === 'switching') parts.startOver('switch');
     },

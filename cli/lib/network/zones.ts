@@ -16,6 +16,4 @@ export function printZones(screen: Screen, zones: readonly ZoneResource[]): void
     ['ZONE', 'REASON', 'DELEGATED TO'],
     zones.map(({ name, source, users }) => [name, SOURCES[source], users.join(', ')]),
   );
-  if (zones.some(({ enforced }) => !enforced))
-    screen.note('These zones are not reserved until an admin runs `kith cluster:set reserve-names=on`.');
 }

@@ -14,7 +14,7 @@ export function describePostgres(
     Connections: limit === null ? String(connections) : `${connections} of ${limit}`,
     Log: logs_to_app
       ? undefined
-      : "The app's log gets no lines from this database. That needs the safeguard week-of-logs, and a server that Kith runs with its own log settings",
+      : "The app's log gets no lines from this database. That needs a server that Kith runs with its own log settings",
   };
 }
 

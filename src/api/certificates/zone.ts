@@ -1,13 +1,14 @@
 import type { View } from '../../ledger/view.ts';
 import { ReservedNames, type ZoneSource } from '../../ledger/zones/reserved-names.ts';
 import type { Caller } from '../access.ts';
+import { ZONE_FIELDS } from '../../previous-release.ts';
 
 export type ZoneResource = {
   readonly name: string;
   readonly source: ZoneSource;
   /** The users that the zone is delegated to. Only admins see users other than themselves. */
   readonly users: readonly string[];
-  /** False while the safeguard `reserve-names` is off. */
+  /** Always true. */
   readonly enforced: boolean;
 };
 
@@ -23,6 +24,6 @@ export function zoneResources(
     users: (view.zones.get(name) ?? []).filter(
       (user) => caller.role === 'admin' || user === caller.user.toLowerCase(),
     ),
-    enforced: view.safeguards.has('reserve-names'),
+    ...ZONE_FIELDS,
   }));
 }

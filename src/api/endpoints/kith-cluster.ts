@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { get, json, patch, post } from '../endpoint.ts';
 import { label } from '../fields.ts';
-import { SAFEGUARDS } from '../../ledger/settings/setting-types.ts';
+import { CLUSTER_SETTINGS, SETTINGS_AND_RULES } from '../../ledger/settings/setting-types.ts';
 import type { ClusterResource, InviteResource } from '../hosts/cluster.ts';
 import type { HostLoss } from '../survival/loss-types.ts';
 import type { VerificationResource } from '../deploys/release.ts';
@@ -21,7 +21,8 @@ export const clusterEndpoints = {
     title: "Change the cluster's settings",
     needs: 'admin',
     body: z.object({
-      safeguards: z.partialRecord(z.enum(SAFEGUARDS), z.boolean()).default({}),
+      settings: z.partialRecord(z.enum(CLUSTER_SETTINGS), z.boolean()).default({}),
+      safeguards: z.partialRecord(z.enum(SETTINGS_AND_RULES), z.boolean()).default({}),
       rehearsal: z.boolean().optional(),
       delete_old_backups: z.boolean().optional(),
       web_ports: webPorts.nullable().optional(),

@@ -26,6 +26,7 @@ const ofApp = waves.extend({
   at: z.string().max(200).nullable().optional(),
   /** By site: a release such as `v7`, `current` for the one that it runs, or null to let it go. */
   holds: z.record(z.string().max(200), z.string().max(100).nullable()).optional(),
+  always_go_back: z.boolean().optional(),
   quantities: z.record(processType, z.number().int().min(0).max(QUANTITY_MAX)).optional(),
 });
 

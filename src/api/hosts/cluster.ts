@@ -3,8 +3,9 @@ import type { View } from '../../ledger/view.ts';
 import type { PeerId } from '../../ids.ts';
 import { peerRef } from '../peer-names.ts';
 import type { WebPorts } from '../../ledger/web-ports/web-port-types.ts';
-import { SAFEGUARDS } from '../../ledger/settings/setting-types.ts';
+import { CLUSTER_SETTINGS } from '../../ledger/settings/setting-types.ts';
 import { logRetentionHours } from '../../ledger/log-retention/retention.ts';
+import { formerSettingsField } from '../../previous-release.ts';
 
 export type ClusterResource = {
   readonly id: string | null;
@@ -19,11 +20,13 @@ export type ClusterResource = {
   readonly writes: number;
   /** Changes each time the responding agent starts. Older agents omit it. */
   readonly run?: string;
-  /** Whether each safeguard is on. Older agents omit it. */
-  readonly safeguards?: Readonly<Record<string, boolean>>;
+  /** Whether each of the cluster's settings is on. Kith 0.24.0 omits it. */
+  readonly settings?: Readonly<Record<string, boolean>>;
+  /** `settings`, and the rules that always hold. */
+  readonly safeguards: Readonly<Record<string, boolean>>;
   /** The ports for apps that every host opens besides its own. Older agents omit it. */
   readonly web_ports?: WebPorts | null;
-  /** How long hosts keep log lines. Null without the safeguard `week-of-logs`. Older agents omit it. */
+  /** How long hosts keep log lines. */
   readonly log_retention_hours?: number | null;
   /** Whether this restored cluster holds back what would harm its original. Older agents omit it. */
   readonly rehearsal?: boolean;
@@ -44,6 +47,7 @@ export type ClusterResource = {
 export type InviteResource = { readonly token: string; readonly expires_at: string };
 
 export function clusterResource(view: View, self: PeerId, run: string): ClusterResource {
+  const settings = Object.fromEntries(CLUSTER_SETTINGS.map((name) => [name, view.settings.has(name)]));
   return {
     id: view.cluster,
     name: view.clusterName,
@@ -54,7 +58,8 @@ export function clusterResource(view: View, self: PeerId, run: string): ClusterR
       .map(({ peer }) => peerRef(view, peer)),
     writes: view.known,
     run,
-    safeguards: Object.fromEntries(SAFEGUARDS.map((name) => [name, view.safeguards.has(name)])),
+    settings,
+    ...formerSettingsField(settings),
     web_ports: view.webPorts,
     log_retention_hours: logRetentionHours(view),
     rehearsal: isRehearsal(view),

@@ -1,6 +1,5 @@
 import type { PeerId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { LOG_HOURS_MAX } from '../../ledger/log-retention/retention-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { exactDuration } from '../../lib/text/duration.ts';
 import type { TimeRange } from '../../lib/text/time-range.ts';
@@ -54,7 +53,7 @@ export function logReach(search: Search): Pick<LogSearchResource, 'seen' | 'miss
 
 function missingHosts({ view, app, found, sinceUs = 0, now }: Search): readonly Missing[] {
   const answered = new Set(found.seen.map(({ peer }) => peer));
-  const keptFrom = now - (logRetentionHours(view) ?? LOG_HOURS_MAX) * 3_600_000;
+  const keptFrom = now - logRetentionHours(view) * 3_600_000;
   const from = Math.max(sinceUs / 1_000, app.createdAt, keptFrom);
   return [...view.members.values()]
     .filter(({ peer, state, since }) => !answered.has(peer) && (state === 'member' || since.ms >= from))
@@ -77,10 +76,7 @@ function describeStart({ view, found, zone }: Search): string {
     firstUs === Infinity
       ? 'No such lines are stored there'
       : `The log reaches back${atLeast} to ${formatTime(firstUs / 1_000, zone)}`;
-  const hours = logRetentionHours(view);
-  return hours === null
-    ? `${start}. Hosts keep only an app's latest lines. For a week, an admin can run \`kith cluster:set week-of-logs=on\``
-    : `${start}. Hosts keep lines for ${exactDuration(hours * 3_600)}`;
+  return `${start}. Hosts keep lines for ${exactDuration(logRetentionHours(view) * 3_600)}`;
 }
 
 /** The hosts that have dropped lines of the range before their time. */

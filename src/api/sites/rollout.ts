@@ -62,6 +62,8 @@ export type RolloutResource = {
   readonly process_types: readonly string[];
   readonly at: string | null;
   readonly wait_seconds: number;
+  /** Whether sites go back from a failed release even if the app has a volume. Kith 0.24.0 omits it. */
+  readonly always_go_back?: boolean;
   readonly quantities: Readonly<Record<string, number>>;
   /** The names of the config vars that every chosen site gets. */
   readonly shared_vars: readonly string[];
@@ -116,6 +118,7 @@ export function rolloutResource(
     process_types: app ? typesAtSites(view, app.id) : [],
     at: plan.at,
     wait_seconds: plan.waitSeconds,
+    always_go_back: plan.alwaysGoesBack === true,
     quantities: plan.quantities,
     shared_vars: app && release ? freezeApp(view, app, release).vars : [],
     left_out: app ? leftOut(view, app) : [],

@@ -1,5 +1,6 @@
 import { PlatformError } from '../../errors.ts';
 import type { CommandOf } from '../../ledger/command.ts';
+import { isRetiredStep } from '../../ledger/upgrades/retired-steps.ts';
 import type { StepChoice } from '../../ledger/upgrades/upgrade-types.ts';
 import { whyCutOff } from './step-notes.ts';
 import type { StepSight } from './step-types.ts';
@@ -22,7 +23,7 @@ export function chooseSteps(
   ids: readonly string[],
   declined: readonly string[] = ids,
 ): CommandOf<'step.choose'> {
-  const unknown = ids.find((id) => kindOf(id) === undefined);
+  const unknown = ids.find((id) => kindOf(id) === undefined && !isRetiredStep(id));
   if (unknown !== undefined)
     throw new PlatformError('invalid_params', `Unknown upgrade step "${unknown}"`, {
       hint: 'See the steps with `kith upgrade:status`',

@@ -1,9 +1,7 @@
 import { allVolumes, volumesOfSchedule } from '../../data/backups/obstacles.ts';
-import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
 import { failoverChoice } from '../../ledger/protection/opt-outs.ts';
 import { POLICY_OFF, policyOf } from '../../ledger/protection/policy.ts';
 import type { Policy } from '../../ledger/protection/protection-types.ts';
-import { predates } from '../../ledger/settings/fold-settings.ts';
 import { isSameSealed } from '../../ledger/same-sealed.ts';
 import type { View } from '../../ledger/view.ts';
 import { failsOver, writerOf } from '../../ledger/volumes/holders.ts';
@@ -13,7 +11,7 @@ import { changedPolicy } from '../../data/protection/changed-policy.ts';
 import { planProtection } from '../../data/protection/plan-protection.ts';
 import { type Finding, liveHost } from '../../data/protection/sight.ts';
 import { largeSize } from '../../lib/text/large-size.ts';
-import { naming, pendingUnless, whyTooOld } from './step-notes.ts';
+import { naming } from './step-notes.ts';
 import type { Difference, StepSight, UpgradeStep } from './step-types.ts';
 
 export const POLICY_STEPS = {
@@ -44,14 +42,15 @@ function turnedOn({ protection }: View, zone: string): Policy {
   return changedPolicy(protection ?? { ...POLICY_OFF, zone }, { enabled: true, pace: 'patient' });
 }
 
-/** `merge-events` is the first safeguard after the policy. A later cluster without one had `--protection off`. */
+/** A cluster that could have had a policy from its start was founded with `--protection off`. */
 function findMissingPolicy(sight: StepSight): readonly Difference[] {
   const { view } = sight;
   const { hasCopies, hasBackups, hasFailover, pace } = policyOf(view);
-  if (!predates(view, 'merge-events') || hasCopies || hasBackups || hasFailover || pace !== undefined)
+  if (view.policyAtFounding === undefined || hasCopies || hasBackups || hasFailover || pace !== undefined)
     return [];
   const choice = choiceAgainstPolicy(sight);
-  const doubt = predates(view, 'strict-root') ? null : 'If you chose `--protection off`, decline this step';
+  const doubt =
+    view.policyAtFounding === 'absent' ? null : 'If you chose `--protection off`, decline this step';
   const unseen = allVolumes(view).flatMap(({ app, volume }) =>
     liveHost(sight, writerOf(volume)) === null ? app : [],
   );
@@ -62,19 +61,14 @@ function findMissingPolicy(sight: StepSight): readonly Difference[] {
     ...effectsOf(sight),
   ];
   const note = notes.filter((each) => each !== null).join('. ') || null;
-  const obstacle = whyTooOld(sight, FORMAT_WITH_PLEDGES);
   const target = view.protection === undefined ? '' : 'instead of off';
-  return [
-    choice !== null && obstacle === null
-      ? { state: 'declined', note, target }
-      : { ...pendingUnless(obstacle, note), target },
-  ];
+  return [{ state: choice === null ? 'pending' : 'declined', note, target }];
 }
 
 function choiceAgainstPolicy({ view, foundsWithPolicy }: StepSight): string | null {
   if (view.protection !== undefined) return 'An admin has set the policy, and left it off';
   // Kith 0.4 and 0.5 did not record the flag, so their ledgers look like those of 0.3.
-  return foundsWithPolicy === false && !predates(view, 'strict-root')
+  return foundsWithPolicy === false && view.policyAtFounding === 'unrecorded'
     ? 'This host runs with `--protection off`'
     : null;
 }
@@ -85,7 +79,7 @@ function findMissingPace(sight: StepSight): readonly Difference[] {
   const apps = allVolumes(sight.view).flatMap(({ app, volume }) =>
     failsOver(volume) && failoverChoice(volume) === 'policy' ? app : [],
   );
-  return [pendingUnless(whyTooOld(sight, FORMAT_WITH_PLEDGES), naming('Applies to', apps))];
+  return [{ state: 'pending', note: naming('Applies to', apps) }];
 }
 
 /** Data of unknown size is taken to fit, so that the note names all that the policy may touch. */

@@ -1,15 +1,13 @@
 import { isScaledToZero } from '../../api/servers/server-status.ts';
 import type { WatchedServer } from '../../api/servers/watched-servers.ts';
 import { whyNoFollower, whyNoHost } from '../../data/databases/follower-hosts.ts';
-import { sharingAddons } from '../../data/databases/redis/sharing-addons.ts';
 import { isKithServer, SERVER_KINDS, serverVolume, takesOrders } from '../../lib/databases/servers.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import { isOlderBuild } from '../../ledger/upgrades/older-build.ts';
 import { nextStack } from '../../deploys/stack/default-stack.ts';
 import { DEFAULT_STACK, isOwnStack, runsStack } from '../../stacks.ts';
-import { planMoves } from './redis-moves.ts';
-import { waitForFollower, waitForHistory, waitForMoves, waitForRelease, type Wait } from './server-waits.ts';
+import { waitForFollower, waitForHistory, waitForRelease, type Wait } from './server-waits.ts';
 import type { Difference, Given, StepServer, StepSight, UpgradeStep } from './step-types.ts';
 
 type Find = (server: StepServer, sight: StepSight, given: Given) => Difference | null;
@@ -22,7 +20,7 @@ const FLAWS = {
 } as const;
 const EDITED: Difference = { state: 'declined', note: 'It runs edited scripts' };
 
-/** A follower needs the scripts, and each add-on's new Redis server has a follower only if the shared one has. */
+/** A follower and a history need the scripts. */
 export const SERVER_STEPS = {
   'server-scripts': {
     gain: 'The database server gets the fixes of this version',
@@ -44,14 +42,6 @@ export const SERVER_STEPS = {
     forScripts: 'Nothing',
     docs: 'trouble/lost-data.md#roll-a-database-back',
     find: forEachServer('server-history', findHistory),
-  },
-  'separate-redis': {
-    gain: 'Each Redis add-on gets its own server, so apps no longer share memory and pub/sub messages',
-    cost: 'An app whose add-on moves has no Redis while its keys are copied, and then restarts',
-    forScripts:
-      'Its `REDIS_URL` changes, so copies made by hand stop working. A published port stays with the old server',
-    docs: 'reference/upgrades.md#separate-shared-redis-add-ons',
-    find: forEachServer('separate-redis', findSharing),
   },
 } as const satisfies Readonly<Record<string, UpgradeStep>>;
 
@@ -133,15 +123,6 @@ function findHistory(server: StepServer, sight: StepSight, given: Given): Differ
   return unfinished(waitForHistory(server, sight), given);
 }
 
-function findSharing(server: StepServer, sight: StepSight, given: Given): Difference | null {
-  const { view, peers } = sight;
-  const { moves, target } = planMoves(sharingAddons(view, peers, server).slice(1), given);
-  const names = moves.map(({ name, app }) => `${name} of ${view.apps.get(app)?.name}`);
-  const moving = unfinished(waitForMoves(server, sight), given);
-  if (moving !== null) return moving;
-  return names.length === 0 ? null : { ...onRunning(server, sight, `It moves ${names.join(', ')}`), target };
-}
-
 /** A repeat cannot help a step that is stuck, and its recorded failure may have had another cause. */
 function unfinished(wait: Wait | null, given: Given): Difference | null {
   if (given === null || wait === null) return null;
@@ -176,7 +157,7 @@ export function obstacleOf(server: StepServer, { peers }: StepSight): Difference
 function isOlderHost({ facts }: PeerStatus, other: PeerStatus): boolean {
   if (facts === null) return false;
   return other.facts === null
-    ? (facts.format ?? 1) < (other.remembered?.format ?? 1)
+    ? facts.format < (other.remembered?.format ?? 0)
     : isOlderBuild(facts.version, other.facts.version);
 }
 

@@ -1,7 +1,6 @@
 /* The ledger shows a step's change before the server has made it. These functions tell what is still missing. */
 import { isScaledToZero } from '../../api/servers/server-status.ts';
 import type { WatchedServer } from '../../api/servers/watched-servers.ts';
-import { extraServers } from '../../data/databases/redis/extra-servers.ts';
 import { SERVER_TYPE } from '../../lib/databases/servers.ts';
 import { primaryState } from '../../data/databases/setup/app-state.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
@@ -9,7 +8,7 @@ import type { StepSight } from './step-types.ts';
 
 /** A wait is stuck if time alone may not end it, as with a host that is off. */
 export type Wait = { readonly note: string; readonly isStuck: boolean };
-export type WaitSight = Pick<StepSight, 'view' | 'peers'> & { readonly servers: readonly WatchedServer[] };
+export type WaitSight = Pick<StepSight, 'view' | 'peers'>;
 export type FindWait = (server: WatchedServer, sight: WaitSight) => Wait | null;
 
 /** Until it serves on its newest release, with its follower in sync if it can have one. */
@@ -45,16 +44,6 @@ export function waitForHistory(server: WatchedServer, { view }: WaitSight): Wait
   if (history?.isOn !== true) return null;
   const problem = server.status.why_down ?? history.problem;
   return problem === null ? { note: 'It stores the first copy', isStuck: false } : stuck(problem);
-}
-
-export function waitForMoves(shared: WatchedServer, { view, servers }: WaitSight): Wait | null {
-  const moves = extraServers(view).filter(({ addon }) => addon.rotation !== null);
-  if (moves.length === 0) return null;
-  const targets = servers.filter((server) => moves.some(({ app }) => app.id === server.app.id));
-  const down = [shared, ...targets].find((server) => !server.status.accepts_writes && lacksHost(server));
-  return down === undefined
-    ? { note: 'An add-on is moving', isStuck: false }
-    : stuck(`A move waits for "${down.app.name}". ${down.status.why_down}`);
 }
 
 function waitOn(server: WatchedServer, note: string | null): Wait | null {

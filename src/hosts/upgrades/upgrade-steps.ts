@@ -6,21 +6,17 @@
 import type { StepOrder } from '../../ledger/upgrades/upgrade-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { INSTALLATION_STEPS } from './installation-steps.ts';
-import { SAFEGUARD_STEPS } from './safeguard-steps.ts';
 import { SERVER_STEPS } from './server-steps.ts';
 import type { Difference, StepSight, UpgradeStep } from './step-types.ts';
-import { MANUAL_STEPS } from './manual-steps.ts';
 import { POLICY_STEPS } from './policy-steps.ts';
 import { PORT_STEPS } from './port-steps.ts';
 import { upgradeResource } from '../../api/hosts/upgrade.ts';
 
-/** In the order in which Kith applies them: safeguards, ports, database servers, the policy, and then the manual steps. */
+/** In the order in which Kith applies them: ports, database servers, the policy, and then the manual steps. */
 export const UPGRADE_STEPS = {
-  ...SAFEGUARD_STEPS,
   ...PORT_STEPS,
   ...SERVER_STEPS,
   ...POLICY_STEPS,
-  ...MANUAL_STEPS,
   ...INSTALLATION_STEPS,
 } satisfies Readonly<Record<string, UpgradeStep>>;
 

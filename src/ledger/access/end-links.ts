@@ -32,7 +32,6 @@ export type Loss = {
  * on single apps count: an admin could have made any link, so a change of role would end them all.
  */
 export function endLinkDrafts(fold: Fold, loss: Loss, by: CommandContext): readonly OpDraft[] {
-  if (!fold.view.safeguards.has('end-links')) return [];
   const had = (app: App): readonly Permission[] =>
     permissionsOn({ user: loss.user, role: null }, fold.view.apps.get(app.id) ?? app);
   const changed = new Map(loss.apps.map((app) => [app.id, withPermissions(app, loss)]));

@@ -2,6 +2,7 @@ import type { BlobId, OpId, PeerId } from '../../ids.ts';
 import type { Sealed } from '../values.ts';
 import type { Hlc } from '../hlc.ts';
 import type { Policy } from '../protection/protection-types.ts';
+import type { ClusterSetting } from '../settings/setting-types.ts';
 
 /** Cluster-wide ops: founding, membership, stack images and allowed networks. */
 export type ClusterBody =
@@ -10,7 +11,7 @@ export type ClusterBody =
       readonly name: string;
       readonly caCert: string;
       readonly caKey: Sealed;
-      /** The safeguards that the cluster starts with. Absent before version 6. */
+      /** The settings and rules that the founder knew. Absent before version 6. */
       readonly safeguards?: readonly string[] | undefined;
       readonly format?: number;
     }
@@ -53,7 +54,7 @@ export type ClusterCommand =
       readonly caCert: string;
       readonly caKey: Sealed;
       readonly key: string;
-      readonly safeguards?: readonly string[];
+      readonly settingsOff?: readonly ClusterSetting[];
       readonly policy?: Policy;
       /** `FORMAT` by default. */
       readonly format?: number;

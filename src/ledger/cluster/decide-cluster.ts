@@ -10,6 +10,7 @@ import { safeKeyDrafts } from '../thefts/decide-theft.ts';
 import { volumesAt } from '../volumes/volumes-at.ts';
 import { mirrorHostName } from '../volumes/lost-volume.ts';
 import { hostLeavesDrafts } from '../issued/decide-issued.ts';
+import { SETTINGS_AND_RULES } from '../settings/setting-types.ts';
 
 /** The founding op also makes its author a member. */
 export function foundCluster({ view }: Fold, command: CommandOf<'cluster.found'>): readonly OpDraft[] {
@@ -19,13 +20,17 @@ export function foundCluster({ view }: Fold, command: CommandOf<'cluster.found'>
       `Cannot create a cluster: this peer already belongs to "${view.cluster}"`,
     );
   }
-  const { name, caCert, caKey, key, safeguards, policy, format = FORMAT } = command;
+  const { name, caCert, caKey, key, settingsOff = [], policy, format = FORMAT } = command;
   return [
     {
       parents: [],
-      body: { kind: 'cluster.found', name, caCert, caKey, format, ...(safeguards && { safeguards }) },
+      body: { kind: 'cluster.found', name, caCert, caKey, format, safeguards: SETTINGS_AND_RULES },
     },
     { parents: [], body: { kind: 'key.rotate', key } },
+    ...settingsOff.map((setting): OpDraft => ({
+      parents: [],
+      body: { kind: 'safeguard.set', name: setting, isOn: false },
+    })),
     ...(policy === undefined ? [] : [{ parents: [], body: { kind: 'protection.set', policy } } as const]),
   ];
 }

@@ -17,6 +17,7 @@ export const containerSettings = z.object({
   hasDockerDefaults: z.boolean().exactOptional(),
   isOffline: z.boolean().exactOptional(),
   needsTunnel: z.boolean().exactOptional(),
+  isTunnelGuessed: z.boolean().exactOptional(),
   hasInit: z.boolean().exactOptional(),
   stopSignal: text(20).exactOptional(),
   stopSeconds: count.exactOptional(),

@@ -27,6 +27,8 @@ export type ContainerSettings = {
   readonly isOffline?: boolean;
   /** Overrides `tunnelRule` for a sidecar. */
   readonly needsTunnel?: boolean;
+  /** A migration set `needsTunnel`, and not a user. See `spareSidecars`. */
+  readonly isTunnelGuessed?: boolean;
   readonly hasInit?: boolean;
   readonly stopSignal?: string;
   readonly stopSeconds?: number;

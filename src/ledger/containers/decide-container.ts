@@ -21,7 +21,8 @@ export function updateContainer(fold: Fold, command: ContainerCommand): readonly
   const before = app.containers.get(about.type);
   mustHaveRoomForFiles(app, command);
   const drafts: OpDraft[] = [];
-  const settings = withoutNulls({ ...before?.settings, ...command.settings });
+  const chosen = command.settings.needsTunnel === undefined ? {} : { isTunnelGuessed: null };
+  const settings = withoutNulls({ ...before?.settings, ...chosen, ...command.settings });
   if (textOf(settings) !== textOf(unmarked(registers?.settings[0]?.value ?? {})))
     drafts.push({
       parents: headsOf(registers?.settings),

@@ -36,6 +36,7 @@ export const rolloutBodies: BodySchemas<RolloutBody> = {
       waitSeconds: count,
       quantities: z.record(processType, count),
       attempt: count,
+      alwaysGoesBack: z.boolean().optional(),
       holds: z.record(name, opId).optional(),
     }),
   }),

@@ -25,6 +25,8 @@ export type RolloutPlan = {
   readonly quantities: Readonly<Record<string, number>>;
   /** Raised by each retry. */
   readonly attempt: number;
+  /** Sites go back from a failed release even if it may have converted the files of a volume. */
+  readonly alwaysGoesBack?: boolean | undefined;
   /** The editions on which an admin holds sites. */
   readonly holds?: Readonly<Record<SiteId, OpId>> | undefined;
 };

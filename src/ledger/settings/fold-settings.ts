@@ -1,47 +1,56 @@
+import { remembered } from '../../lib/collections/remembered.ts';
 import type { Register } from '../register.ts';
 import type { View } from '../view.ts';
 import {
   CLUSTER_SETTINGS,
-  type ClusterSetting,
   RELEASE_CHECK,
-  SAFEGUARDS,
-  type Safeguard,
   RESTORED_STANDINGS,
+  RULES,
+  SETTINGS_AND_RULES,
+  type SettingOrRule,
 } from './setting-types.ts';
 
-/** The choices that admins made, by safeguard. */
-export type SafeguardsState = ReadonlyMap<string, Register<boolean>>;
+/** By name. */
+export type SettingsState = ReadonlyMap<string, Register<boolean>>;
+export type SettingsView = Pick<
+  View,
+  'settings' | 'safeguards' | 'unmigrated' | 'policyAtFounding' | 'standing' | 'checksReleases'
+>;
 
-export function toSafeguards(state: SafeguardsState): ReadonlySet<Safeguard> {
-  const choices = new Set<Safeguard>(CLUSTER_SETTINGS);
-  return new Set<Safeguard>(SAFEGUARDS).difference(choices).union(toSettings(state));
+const NONE: readonly string[] = [];
+
+/** Takes the state, and then the names that the founding op lists. */
+export const toSettings = remembered((state: SettingsState) =>
+  remembered((founded: readonly string[]): SettingsView => viewOf(state, founded)),
+);
+
+function viewOf(state: SettingsState, founded: readonly string[]): SettingsView {
+  const isOn = (name: string): boolean => state.get(name)?.[0]?.value ?? founded.includes(name);
+  const unmigrated = new Set([
+    ...CLUSTER_SETTINGS.filter((name) => !isOn(name) && !state.has(name)),
+    ...RULES.filter((name) => !isOn(name)),
+  ]);
+  const standing = RESTORED_STANDINGS.find(isOn);
+  // These two names came just before and after the protection policy. A founding op has no other sign of its age.
+  const policyAtFounding = founded.includes('strict-root') ? 'unrecorded' : 'absent';
+  return {
+    settings: new Set(CLUSTER_SETTINGS.filter(isOn)),
+    safeguards: new Set([...CLUSTER_SETTINGS.filter(isOn), ...RULES]),
+    ...(unmigrated.size > 0 && { unmigrated }),
+    ...(!founded.includes('merge-events') && { policyAtFounding }),
+    ...(standing !== undefined && { standing }),
+    ...(isOn(RELEASE_CHECK) && { checksReleases: true }),
+  };
 }
 
-/** The settings that are on. */
-export function toSettings(state: SafeguardsState): ReadonlySet<ClusterSetting> {
-  return new Set(CLUSTER_SETTINGS.filter((name) => state.get(name)?.[0]?.value ?? true));
+/** A peer that has no founding op yet assumes today's. */
+export function foundedWith(founding: { readonly body: FoundingBody } | null): readonly string[] {
+  return founding === null ? SETTINGS_AND_RULES : (founding.body.safeguards ?? NONE);
 }
 
-export function toStanding(state: SafeguardsState): Pick<View, 'standing'> {
-  const standing = RESTORED_STANDINGS.find((name) => state.get(name)?.[0]?.value === true);
-  return standing === undefined ? {} : { standing };
-}
+type FoundingBody = { readonly safeguards?: readonly string[] | undefined };
 
-export function toReleaseCheck(state: SafeguardsState): Pick<View, 'checksReleases'> {
-  return state.get(RELEASE_CHECK)?.[0]?.value === true ? { checksReleases: true } : {};
-}
-
-export function toLaterSafeguards(
-  state: SafeguardsState,
-  founded: readonly string[] = [],
-): View['laterSafeguards'] {
-  const later = SAFEGUARDS.filter((name) => !founded.includes(name));
-  return later.length === 0
-    ? undefined
-    : new Map(later.map((name) => [name, state.has(name) ? 'chosen' : 'open']));
-}
-
-/** Whether the cluster is older than the safeguard. The founding op has no other sign of its version. */
-export function predates({ laterSafeguards }: Pick<View, 'laterSafeguards'>, name: Safeguard): boolean {
-  return laterSafeguards?.has(name) === true;
+/** Whether a rule must spare what exists, because its migration has not run yet. */
+export function awaitsMigration({ unmigrated }: Pick<View, 'unmigrated'>, name: SettingOrRule): boolean {
+  return unmigrated?.has(name) === true;
 }

@@ -5,24 +5,27 @@ import type { CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
+import { settingWrittenBy } from '../upgrades/step-write.ts';
+import { awaitsMigration } from './fold-settings.ts';
+import { migrate } from './migration/migrate.ts';
 import {
+  CLUSTER_SETTINGS,
   RELEASE_CHECK,
-  SAFEGUARDS,
-  type SafeguardBody,
-  type SafeguardCommand,
   RESTORED_STANDINGS,
+  type SettingBody,
+  type SettingCommand,
 } from './setting-types.ts';
-import { markStep, settingWrittenBy } from '../upgrades/step-write.ts';
 
-export const safeguardArea: Area<SafeguardBody, SafeguardCommand> = {
+export const settingArea: Area<SettingBody, SettingCommand> = {
   bodies: { 'safeguard.set': z.object({ name: text, isOn: z.boolean(), stepAfter: count.exactOptional() }) },
   folds: {
-    'safeguard.set': ({ safeguards }, op, { name, isOn, ...mark }) => ({
-      safeguards: new Map(safeguards).set(name, settingWrittenBy(op, mark, safeguards.get(name), isOn)),
+    'safeguard.set': ({ settings }, op, { name, isOn, ...mark }) => ({
+      settings: new Map(settings).set(name, settingWrittenBy(op, mark, settings.get(name), isOn)),
     }),
   },
   commands: {
-    'safeguard.set': { home: anywhere, decide: setSafeguards },
+    'settings.set': { home: anywhere, decide: setSettings },
+    'settings.migrate': { home: anywhere, decide: migrate },
     'cluster.standing': { home: anywhere, decide: setStanding },
     'upgrade.check': {
       home: anywhere,
@@ -31,22 +34,12 @@ export const safeguardArea: Area<SafeguardBody, SafeguardCommand> = {
   },
 };
 
-function setSafeguards(
-  { view, state }: Fold,
-  { changes, isStep }: CommandOf<'safeguard.set'>,
-): readonly OpDraft[] {
-  return SAFEGUARDS.flatMap((name): OpDraft[] => {
+function setSettings({ view, state }: Fold, { changes }: CommandOf<'settings.set'>): readonly OpDraft[] {
+  return CLUSTER_SETTINGS.flatMap((name): OpDraft[] => {
     const isOn = changes[name];
-    // The first choice is recorded even if it changes nothing, because it ends the safeguard's upgrade step.
-    const isOpen = view.laterSafeguards?.get(name) === 'open';
-    if (isOn === undefined || (!isOpen && (isStep === true || isOn === view.safeguards.has(name)))) return [];
-    const register = state.safeguards.get(name);
-    return [
-      {
-        parents: headsOf(register),
-        body: { kind: 'safeguard.set', name, isOn, ...markStep(isStep, register) },
-      },
-    ];
+    // A choice before the migration is recorded even if it changes nothing, so that the migration keeps it.
+    if (isOn === undefined || (isOn === view.settings.has(name) && !awaitsMigration(view, name))) return [];
+    return [{ parents: headsOf(state.settings.get(name)), body: { kind: 'safeguard.set', name, isOn } }];
   });
 }
 
@@ -54,8 +47,8 @@ function setStanding({ state }: Fold, { standing }: CommandOf<'cluster.standing'
   return RESTORED_STANDINGS.flatMap((name) => setSwitch(state, name, name === standing));
 }
 
-function setSwitch({ safeguards }: Fold['state'], name: string, isOn: boolean): readonly OpDraft[] {
-  const register = safeguards.get(name);
+function setSwitch({ settings }: Fold['state'], name: string, isOn: boolean): readonly OpDraft[] {
+  const register = settings.get(name);
   if (isOn === (register?.[0]?.value ?? false)) return [];
   return [{ parents: headsOf(register), body: { kind: 'safeguard.set', name, isOn } }];
 }

@@ -1,17 +1,14 @@
-/*
- * A safeguard is a safer rule that would break an existing cluster. The founding op lists the safeguards that its agent
- * knew, so each is on in clusters created after it, and off in older ones until an admin applies its step.
- *
- * To add one, name it here, describe it in `src/hosts/upgrades/safeguard-steps.ts`, and check
- * `view.safeguards.has(NAME)`.
- */
+import type { PeerId } from '../../ids.ts';
 import type { StepMark } from '../upgrades/upgrade-types.ts';
 
-export const SAFEGUARDS = [
+/** What an admin can turn off for the whole cluster. */
+export const CLUSTER_SETTINGS = ['private-names', 'local-names', 'check-releases', 'patch-stacks'] as const;
+export type ClusterSetting = (typeof CLUSTER_SETTINGS)[number];
+
+/** These always hold. Up to format 23 they could be off, so ledgers store them like settings. See `migration/`. */
+export const RULES = [
   'end-links',
   'reserve-names',
-  'private-names',
-  'local-names',
   'restic-backups',
   'newest-stack',
   'wait-for-tunnels',
@@ -22,39 +19,42 @@ export const SAFEGUARDS = [
   'keep-reserve',
   'heroku-push',
   'heroku-redis',
-  'check-releases',
   'save-before-updates',
   'strict-deploys',
   'strict-takeovers',
   'week-of-logs',
   'strict-builds',
-  'patch-stacks',
 ] as const;
-export type Safeguard = (typeof SAFEGUARDS)[number];
+export type Rule = (typeof RULES)[number];
 
-/** What an admin can turn off for the whole cluster. */
-export const CLUSTER_SETTINGS = ['private-names', 'local-names', 'check-releases', 'patch-stacks'] as const;
-export type ClusterSetting = (typeof CLUSTER_SETTINGS)[number];
+/** A founding op lists those that its agent knew. The others are off until an op sets them. */
+export const SETTINGS_AND_RULES = [...CLUSTER_SETTINGS, ...RULES] as const;
+export type SettingOrRule = ClusterSetting | Rule;
 
 /** See standing.ts. */
 export const RESTORED_STANDINGS = ['rehearsal', 'provisional'] as const;
 export type ClusterStanding = (typeof RESTORED_STANDINGS)[number] | 'real';
 
-/** Whether hosts look for new releases of Kith. It is stored like a safeguard, but is off in new clusters too. */
+/** Whether hosts look for new releases of Kith. It is stored like a setting, but is off in new clusters. */
 export const RELEASE_CHECK = 'release-check';
 
-/** `name` is any text, because newer agents know more safeguards. */
-export type SafeguardBody = {
+/** `name` is any text, because newer agents may know more settings. */
+export type SettingBody = {
   readonly kind: 'safeguard.set';
   readonly name: string;
   readonly isOn: boolean;
 } & StepMark;
 
-export type SafeguardCommand =
+export type SettingCommand =
+  | { readonly type: 'settings.set'; readonly changes: Readonly<Partial<Record<ClusterSetting, boolean>>> }
   | {
-      readonly type: 'safeguard.set';
-      readonly changes: Readonly<Partial<Record<Safeguard, boolean>>>;
-      readonly isStep?: true;
+      readonly type: 'settings.migrate';
+      /** The hosts whose volumes' disk has only its reserve left. */
+      readonly inReserve: readonly PeerId[];
+      /** This host's setting `--domain`. */
+      readonly hostDomain: string | null;
+      /** False on a rented server. */
+      readonly isAtHome: boolean;
     }
   | { readonly type: 'upgrade.check'; readonly isOn: boolean }
   | { readonly type: 'cluster.standing'; readonly standing: ClusterStanding };

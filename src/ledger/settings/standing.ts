@@ -5,7 +5,7 @@
  *   provisional   holds nothing back, but becomes a rehearsal if the original returns
  *   real          like any other cluster
  *
- * The ledger stores the first two as switches beside the safeguards.
+ * The ledger stores the first two as switches beside the settings.
  */
 import { PlatformError } from '../../errors.ts';
 import type { DutyKind } from '../area-types.ts';

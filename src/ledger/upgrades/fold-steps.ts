@@ -2,6 +2,7 @@ import { remembered } from '../../lib/collections/remembered.ts';
 import type { OpId } from '../../ids.ts';
 import type { Register } from '../register.ts';
 import type { View } from '../view.ts';
+import { isRetiredStep } from './retired-steps.ts';
 import type { StepChoice, StepRecord } from './upgrade-types.ts';
 
 export type StepsState = {
@@ -14,14 +15,18 @@ export const toSteps = remembered(({ choices, ends }: StepsState): Pick<View, 's
   const steps = new Map<string, StepRecord>();
   for (const [step, writes] of choices) {
     const record = recordOf(writes, ends);
-    if (record !== null) steps.set(step, record);
+    if (record !== null && (record.tag === 'declined' || !isRetiredStep(step))) steps.set(step, record);
   }
   return steps.size === 0 ? {} : { steps };
 });
 
+export function isDeclined(writes: Register<StepChoice> = []): boolean {
+  return writes.some(({ value }) => value.tag === 'declined');
+}
+
 /** After a split, a refusal beats an order, and a success beats a failure. */
 function recordOf(writes: Register<StepChoice>, ends: StepsState['ends']): StepRecord | null {
-  if (writes.some(({ value }) => value.tag === 'declined')) return { tag: 'declined' };
+  if (isDeclined(writes)) return { tag: 'declined' };
   const [latest] = writes;
   if (latest?.value.tag !== 'ordered') return null;
   const { target } = latest.value;

@@ -9,7 +9,6 @@ import {
   type UpgradeBody,
   type UpgradeCommand,
 } from './upgrade-types.ts';
-import { FORMAT_WITH_UPGRADE_STEPS } from '../format.ts';
 import type { Duty } from '../duty.ts';
 import type { View } from '../view.ts';
 
@@ -87,7 +86,7 @@ export const upgradeArea: Area<UpgradeBody, UpgradeCommand> = {
 };
 
 function stepDuties({ steps }: View): readonly Duty[] {
-  const duty = { kind: 'upgrade-steps', format: FORMAT_WITH_UPGRADE_STEPS, needsDisk: true } as const;
+  const duty = { kind: 'upgrade-steps', needsDisk: true } as const;
   const records = [...(steps ?? [])];
   const duties: Duty[] = [];
   if (records.some(([, { tag }]) => tag === 'ordered'))

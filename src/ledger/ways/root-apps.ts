@@ -31,17 +31,15 @@ export const rootApps: (view: View) => ReadonlyMap<AppId, RootCause> = remembere
   return causes;
 });
 
-/** Why only admins may change the app, or null. Before the safeguard, only privileges locked an app. */
+/** Why only admins may change the app, or null. */
 export function lockOf(view: View, app: App): RootCause | null {
   const own = ownCause(app);
   if (own?.tag === 'privilege') return own;
-  return view.safeguards.has('strict-root') ? (rootApps(view).get(app.id) ?? null) : null;
+  return rootApps(view).get(app.id) ?? null;
 }
 
 export function lockedApps(view: View): readonly App[] {
-  return [...rootApps(view).keys()]
-    .flatMap((id) => view.apps.get(id) ?? [])
-    .filter((app) => lockOf(view, app) !== null);
+  return [...rootApps(view).keys()].flatMap((id) => view.apps.get(id) ?? []);
 }
 
 /** Continues the app's name. It names no other app, since the user may not be allowed to see that. */

@@ -38,7 +38,7 @@ export function undelegateDrafts(fold: Fold, user: UserEmail): readonly OpDraft[
   return [...fold.view.zones.keys()].flatMap((zone) => zoneDraft(fold, zone, user.toLowerCase(), false));
 }
 
-function zoneDraft(
+export function zoneDraft(
   { state }: Fold,
   zone: string,
   user: UserEmail | null,

@@ -4,6 +4,7 @@ import type { App } from '../apps/app-types.ts';
 import type { Domain } from '../domains/domain-types.ts';
 import { hookFor } from '../https/cluster-domain.ts';
 import type { Https } from '../https/https-types.ts';
+import { awaitsMigration } from '../settings/fold-settings.ts';
 import type { View } from '../view.ts';
 import { ReservedNames, type HeldName, type Reservation } from './reserved-names.ts';
 
@@ -14,7 +15,6 @@ export function mustNotTakeDomain(
   hostname: string,
   hostDomain: string | null = null,
 ): void {
-  if (!view.safeguards.has('reserve-names')) return;
   const reserved = new ReservedNames(view, hostDomain);
   const found = reserved.againstDomain(actor, hostname);
   if (found === null) return;
@@ -33,7 +33,6 @@ export function mustNotTakeAppName(
   name: string,
   hostDomain: string | null = null,
 ): void {
-  if (!view.safeguards.has('reserve-names')) return;
   const found = new ReservedNames(view, hostDomain).againstAppName(actor, name);
   if (found === null) return;
   throw new PlatformError('forbidden', `Cannot name an app "${name}": ${found.reason}`, {
@@ -43,7 +42,6 @@ export function mustNotTakeAppName(
 
 /** Keeps users from taking a name before an admin makes it valuable. */
 export function mustNotReserveHeldNames(view: View, change: Partial<Https>): void {
-  if (!view.safeguards.has('reserve-names')) return;
   const keyOf = ({ app, hostname }: HeldName): string => `${app.id} ${hostname}`;
   const known = new Set(new ReservedNames(view).held().map(keyOf));
   const after = new ReservedNames({ ...view, https: { ...view.https, ...change } }).held();
@@ -70,7 +68,7 @@ export function hookRefusal(
   app: App,
   domain: Pick<Domain, 'hostname' | 'addedBy'>,
 ): Reservation | null {
-  if (!view.safeguards.has('reserve-names') || hookFor(view.https.hook, domain.hostname) === null)
+  if (awaitsMigration(view, 'reserve-names') || hookFor(view.https.hook, domain.hostname) === null)
     return null;
   return new ReservedNames(view).againstHeld(app, domain);
 }

@@ -7,8 +7,6 @@
  *
  * DOMAIN is open because any member can get a free name in it by creating an app. It is closed if it lies in a zone of
  * the first kind. A wildcard matches at any depth, so it also needs every zone below it.
- *
- * These functions ignore the safeguard `reserve-names`, so that `doctor` can show what it would change.
  */
 
 import { actorOf, mayOperate, type Actor } from '../access/permissions.ts';

@@ -4,6 +4,7 @@ import { volumeRoomMiB } from './disk-need.ts';
 import type { View } from '../../ledger/view.ts';
 import type { PeerId } from '../../ids.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
+import { awaitsMigration } from '../../ledger/settings/fold-settings.ts';
 
 const MIB = 1024 ** 2;
 const RESERVE_MIB = { min: 1024, max: 5 * 1024 };
@@ -35,20 +36,17 @@ export function keepsReserve(disk: DiskFact | undefined, bytes: number = 0): boo
   return disk === undefined || copyRoomMiB(disk) >= bytes / MIB;
 }
 
-/** In an older cluster, copies and backups may already be inside the reserve, and an upgrade must not stop them. */
-export function enforcesReserve({ safeguards }: Pick<View, 'safeguards'>): boolean {
-  return safeguards.has('keep-reserve');
-}
-
 /** Whether the volume's mirror or follower may take this host's reserve. A user allows that by naming the host. */
 export function mayCopyUseReserve(
-  view: Pick<View, 'safeguards'>,
+  view: Pick<View, 'unmigrated'>,
   { mirror, replication }: Volume,
   peer: PeerId,
 ): boolean {
   // The policy also names a host, until the copy has begun there.
   const wishes = [replication, mirror?.inherits === 'all' ? undefined : mirror];
-  return !enforcesReserve(view) || wishes.some((wish) => wish?.isOn === true && wish.peer === peer);
+  return (
+    awaitsMigration(view, 'keep-reserve') || wishes.some((wish) => wish?.isOn === true && wish.peer === peer)
+  );
 }
 
 /** Whether new data should start on this disk, given those of all hosts that could take it. True if none has room. */

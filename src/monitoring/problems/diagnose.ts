@@ -46,7 +46,6 @@ import { hostRuntimes } from '../../deploys/stack/host-runtimes.ts';
 import { variantProblems } from './checks/variants.ts';
 import { issuedProblems } from './checks/issued.ts';
 import { backupSiteProblems, officeBackupProblems } from './checks/backup-sites.ts';
-import { safeguardProblems } from '../../hosts/upgrades/safeguard-steps.ts';
 import { withoutTakeovers } from './silent-hosts.ts';
 import { markHarm } from './harm.ts';
 import { withClues } from './clues.ts';
@@ -93,7 +92,6 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...unattendedProblems(view, now),
     ...privilegeProblems(view),
     ...linkProblems(view),
-    ...safeguardProblems(view, hostDomain),
     ...issuedProblems(view, now),
     ...oldSoftware(sight, examinations),
     ...ledgerProblems(view),

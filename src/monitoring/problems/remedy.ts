@@ -62,10 +62,6 @@ export type AppRemedy = { readonly app: string } & (
 export type ClusterRemedy =
   | { readonly type: 'rotate_https' | 'open_web_ports' | 'build_stack' }
   | { readonly type: 'order_wildcard'; readonly domain: string }
-  | {
-      readonly type: 'set_safeguard';
-      readonly safeguard: 'private-names' | 'reserve-names' | 'end-links' | 'strict-root';
-    }
   | { readonly type: 'run_backup' | 'end_schedule'; readonly schedule: string }
   | { readonly type: 'update_server'; readonly service: string; readonly server: string }
   | { readonly type: 'separate_redis'; readonly addons: readonly string[] }

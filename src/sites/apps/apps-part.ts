@@ -24,6 +24,8 @@ export type AppOrder = AppSettings & {
   readonly retries?: number | undefined;
   /** A cron expression for the times at which the site may switch. */
   readonly at: string | null;
+  /** Overrides the whole order's `strict`. */
+  readonly strict?: boolean | undefined;
 };
 
 /** See docs/sites/apps.md. */
@@ -57,7 +59,7 @@ export type AppsOrder = {
   readonly others?: readonly string[] | undefined;
   /** The office has `check-releases` on. */
   readonly checks?: boolean | undefined;
-  /** The office has `strict-deploys` on. */
+  /** The site does not go back from a failed release that may have converted the files of a volume. */
   readonly strict?: boolean | undefined;
 };
 export type AppsReport = { readonly apps: readonly AppReport[] };
@@ -70,6 +72,7 @@ const appOrder = appSettings.extend({
   config: z.record(configKey, z.string()),
   retries: count.optional(),
   at: text(200).nullable(),
+  strict: z.boolean().optional(),
 });
 const appReport = z.object({
   ...subject,

@@ -4,7 +4,8 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import { mustRelease } from '../../ledger/apps/decide-app.ts';
 import { fileKey } from '../../ledger/containers/container-types.ts';
 import { pathOfKey } from '../../ledger/ordered-apps/setting.ts';
-import { rolloutOf } from '../../ledger/rollouts/rollouts.ts';
+import { planOf, rolloutOf } from '../../ledger/rollouts/rollouts.ts';
+import { awaitsMigration } from '../../ledger/settings/fold-settings.ts';
 import type { View } from '../../ledger/view.ts';
 import type { FrozenApp } from './app-settings.ts';
 import type { AppOrder, AppsOrder } from './apps-part.ts';
@@ -61,10 +62,11 @@ export function wholeOrder(view: View, apps: readonly AppOrder[]): AppsOrder {
     .filter(({ id, destroyed }) => !destroyed && rolloutOf(view, id).current !== null)
     .flatMap(({ id }) => (apps.some(({ app }) => app === id) ? [] : id.slice(0, ID_START_CHARS)))
     .sort();
+  const goesBack = ({ app }: AppOrder): boolean => planOf(view, app).alwaysGoesBack === true;
   return {
-    apps,
+    apps: apps.map((order) => (goesBack(order) ? { ...order, strict: false } : order)),
     ...(others.length > 0 && { others }),
     ...(view.settings.has('check-releases') && { checks: true }),
-    ...(view.safeguards.has('strict-deploys') && { strict: true }),
+    ...(!awaitsMigration(view, 'strict-deploys') && !apps.every(goesBack) && { strict: true }),
   };
 }

@@ -188,7 +188,7 @@ function judge(sight: AppSight, app: OrderedApp, { stage, request, fallback }: A
 function noteOffice({ view, order, all }: AppSight, app: OrderedApp): AppStep | null {
   if (order === null) return null;
   if (order.name !== (app.ordered.name ?? app.name)) return write(recorded(app, { name: order.name }));
-  const isStrict = all.strict === true;
+  const isStrict = order.strict ?? all.strict ?? false;
   if (isStrict !== (app.ordered.isStrict ?? false)) return write(recorded(app, { isStrict }));
   const isChecked = all.checks === true && !view.settings.has('check-releases');
   return isChecked === (app.ordered.isChecked ?? false) ? null : write(recorded(app, { isChecked }));

@@ -1,7 +1,7 @@
 import type { SiteStepsResource, UpgradeStepResource } from '../../api/hosts/upgrade-step.ts';
 import type { SiteLinks } from '../../interfaces/site-links.ts';
-import { SAFEGUARDS } from '../../ledger/settings/setting-types.ts';
 import { linksOf } from '../../ledger/sites/links.ts';
+import { isRetiredStep } from '../../ledger/upgrades/retired-steps.ts';
 import type { View } from '../../ledger/view.ts';
 import { isOpen } from '../../hosts/upgrades/finish/step-lists.ts';
 import { kindOf, UPGRADE_STEPS } from '../../hosts/upgrades/upgrade-steps.ts';
@@ -23,7 +23,7 @@ export function siteSteps(
   links: Pick<SiteLinks, 'contact' | 'reportOf'>,
   own: readonly UpgradeStepResource[],
 ): readonly SiteStepsResource[] {
-  const refused = refusedSettings(view, own);
+  const refused = refusedSteps(own);
   return linksOf(view).flatMap(({ id, name, side, purpose }) => {
     const { isConnected, lastAt } = links.contact(id);
     if (side !== 'office' || purpose !== 'apps' || lastAt === null) return [];
@@ -34,15 +34,9 @@ export function siteSteps(
   });
 }
 
-/** A site runs the office's apps, so what the office has declined or turned off must not reach them by default. */
-export function refusedSettings(
-  { safeguards }: Pick<View, 'safeguards'>,
-  own: readonly UpgradeStepResource[],
-): readonly string[] {
-  return [
-    ...own.filter((step) => !isOpen(step)).map(({ id }) => id),
-    ...SAFEGUARDS.filter((name) => !safeguards.has(name) && own.every(({ id }) => id !== name)),
-  ];
+/** A site runs the office's apps, so what the office has declined must not reach them by default. */
+export function refusedSteps(own: readonly UpgradeStepResource[]): readonly string[] {
+  return own.filter((step) => !isOpen(step)).map(({ id }) => id);
 }
 
 /** Adds the office's texts. Of the site's words, only ids and notes remain. */
@@ -50,16 +44,18 @@ export function explainSteps(
   reported: readonly ReportedStep[],
   refused: readonly string[],
 ): readonly UpgradeStepResource[] {
-  return reported.map(({ id, state, note }) => {
-    const kind = kindOf(id);
-    if (kind === undefined) return { id, ...OF_A_NEWER_KITH, command: null };
-    const { gain, cost, forScripts } = UPGRADE_STEPS[kind];
-    const step = { id, gain, cost, for_scripts: forScripts, state, command: null };
-    if (state === 'manual')
-      return { ...step, note: 'Log in at the site, where upgrade:finish shows the command to run' };
-    if ((state === 'pending' || state === 'failed') && refused.includes(kind))
-      return { ...step, state: 'declined', note: 'The office has chosen against it' };
-    // Backticks would make a text look like one of Kith's commands.
-    return { ...step, note: note == null ? null : `The site says: "${note.replace(/[`"]/g, "'")}"` };
-  });
+  return reported
+    .filter(({ id }) => !isRetiredStep(id))
+    .map(({ id, state, note }) => {
+      const kind = kindOf(id);
+      if (kind === undefined) return { id, ...OF_A_NEWER_KITH, command: null };
+      const { gain, cost, forScripts } = UPGRADE_STEPS[kind];
+      const step = { id, gain, cost, for_scripts: forScripts, state, command: null };
+      if (state === 'manual')
+        return { ...step, note: 'Log in at the site, where upgrade:finish shows the command to run' };
+      if ((state === 'pending' || state === 'failed') && refused.includes(kind))
+        return { ...step, state: 'declined', note: 'The office has chosen against it' };
+      // Backticks would make a text look like one of Kith's commands.
+      return { ...step, note: note == null ? null : `The site says: "${note.replace(/[`"]/g, "'")}"` };
+    });
 }

@@ -24,7 +24,7 @@ const GIB = 1024 ** 3;
 const disk = (freeMiB: number) => ({ freeMiB, totalMiB: 20_000 });
 
 function setSafeguard({ ledger }: Scene, isOn: boolean): void {
-  ledger.run({ type: 'safeguard.set', changes: { 'keep-reserve': isOn } });
+  ledger.run({ type: 'settings.set', changes: { 'keep-reserve': isOn } });
 }
 
 /** Host 1 has a current copy. */

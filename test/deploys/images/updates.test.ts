@@ -470,7 +470,7 @@ test('reports a registry that refuses the login of an automatic check', async ()
 });
 
 function addSmallVolume(): VolumeId {
-  write({ type: 'safeguard.set', changes: { 'save-before-updates': true } });
+  write({ type: 'settings.set', changes: { 'save-before-updates': true } });
   volumeBytes = 1;
   return addBackedUpVolume('data', '/app/a');
 }
@@ -540,7 +540,7 @@ test.each<[string, () => unknown]>([
   ['a huge volume', () => (volumeBytes = 2 ** 40)],
   ['a volume of unknown size', () => (volumeBytes = null)],
   ['an opt-out', () => deploy({ auto_update: true, back_up_first: false })],
-  ['an older cluster', () => write({ type: 'safeguard.set', changes: { 'save-before-updates': false } })],
+  ['an older cluster', () => write({ type: 'settings.set', changes: { 'save-before-updates': false } })],
 ])('with %s, an update that answers with errors has no restore point', async (_, arrange) => {
   addSmallVolume();
   await arrange();
@@ -610,7 +610,7 @@ test.each([
   { isAutomatic: true, isNew: true, format: FORMAT, points: 1 },
 ])('--backup-first always runs the schedules, and does not itself stop the app: %o', async (given) => {
   addSmallVolume();
-  write({ type: 'safeguard.set', changes: { 'save-before-updates': given.isNew } });
+  write({ type: 'settings.set', changes: { 'save-before-updates': given.isNew } });
   await deploy({ back_up_first: true, auto_update: true });
   api.localPeer.announce({ peer: 'other' as PeerId, name: 'other', format: given.format });
   await publish('two');

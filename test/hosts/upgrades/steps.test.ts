@@ -59,7 +59,7 @@ test.each([{ policy: DEFAULT_POLICY }, {}])(
     const peer = new TestPeer(0);
     const founding = { name: 'home', peer: peer.id, caCert: 'cert', caKey: sealed('key'), key: 'k1' };
     peer.run({ type: 'cluster.found', ...founding, safeguards: SAFEGUARDS, ...given });
-    peer.run({ type: 'safeguard.set', changes: { 'end-links': false } });
+    peer.run({ type: 'settings.set', changes: { 'end-links': false } });
     expect(listSteps({ view: peer.view, peers: [], servers: [], now: 0 })).toEqual([]);
   },
 );
@@ -99,7 +99,7 @@ test.each(['before', 'after'])(
     const late = old.hosts[1] as TestPeer;
     old.choose('apply', ['end-links', 'protection']);
     sync(...old.hosts);
-    old.ledger.run({ type: 'safeguard.set', changes: { 'end-links': false } });
+    old.ledger.run({ type: 'settings.set', changes: { 'end-links': false } });
     old.ledger.run({ type: 'protection.set', policy: POLICY_OFF });
     if (when === 'after') sync(...old.hosts);
     late.wall += 10_000;

@@ -10,7 +10,6 @@ import { type PeerService, anyReply } from '../../../lib/peer-service/service.ts
 import type { BackupParts } from '../parts.ts';
 import { answerExchange, exchange, type FileRequest, fileRequest } from './file-service.ts';
 import { OfficeFolder } from './office-folder.ts';
-import { enforcesReserve } from '../../../../src/lib/limits/disk-reserve.ts';
 import { SITE_FOLDER } from '../../../../src/ledger/backups/backup-sites.ts';
 import { policyOf } from '../../../../src/ledger/protection/policy.ts';
 import { DIRECT_CALLS } from '../folder-helper/file-calls.ts';
@@ -76,7 +75,7 @@ export class OfficeFolders {
             : config.backupQuotaMiB;
           return quotaMiB === null ? null : quotaMiB * 1024 ** 2;
         },
-        keepsReserve: () => isOfSite || (config.backupDir === null && enforcesReserve(localPeer.view())),
+        keepsReserve: () => isOfSite || config.backupDir === null,
       });
     this.#folders.set(name, folder);
     return folder;

@@ -11,8 +11,7 @@ import type { Chunks } from '../parts.ts';
 import type { BackupStorage } from '../storage.ts';
 import { LARGE_CHUNKS } from '../../../lib/archives/zstd-files.ts';
 import { HISTORY_KEY, type HistoryParts } from './history-parts.ts';
-import { FLOOR_MIB } from '../../../../src/lib/limits/disk-need.ts';
-import { enforcesReserve, reserveMiB } from '../../../../src/lib/limits/disk-reserve.ts';
+import { reserveMiB } from '../../../../src/lib/limits/disk-reserve.ts';
 import { DIRECT_CALLS, type FileCalls } from '../folder-helper/file-calls.ts';
 import { helperCalls } from '../folder-helper/helper-calls.ts';
 
@@ -27,12 +26,10 @@ export class StoreFiles {
   readonly #key: string | null;
   readonly #calls: FileCalls;
   readonly #folder: string;
-  readonly #localPeer: HistoryParts['localPeer'];
 
   constructor(parts: Omit<HistoryParts, 'engine'>, store: HistoryStore) {
     const { id, key, target } = store;
     this.#store = store;
-    this.#localPeer = parts.localPeer;
     this.#folder = target.type === 'directory' ? target.path : join(parts.folder, id);
     this.#calls = target.type === 'directory' ? helperCalls(target.path) : DIRECT_CALLS;
     this.#storage = storageOf(parts, target) ?? new DirectoryStorage(this.#folder, { calls: this.#calls });
@@ -112,8 +109,7 @@ export class StoreFiles {
     const { totalBytes, freeBytes } = await this.#calls.space(folder);
     // Some shares report no size.
     if (totalBytes === 0) return;
-    const mib =
-      neededMiB + (enforcesReserve(this.#localPeer.view()) ? reserveMiB(totalBytes / 1024 ** 2) : FLOOR_MIB);
+    const mib = neededMiB + reserveMiB(totalBytes / 1024 ** 2);
     if (freeBytes < mib * 1024 ** 2)
       throw new PlatformError('disk_full', `The disk of "${folder}" has less than ${mib} MiB free`);
   }

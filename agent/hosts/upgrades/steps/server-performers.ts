@@ -1,24 +1,19 @@
 import { watchedServers } from '../../../../src/api/servers/watched-servers.ts';
-import { sharingAddons } from '../../../../src/data/databases/redis/sharing-addons.ts';
 import { primaryDyno } from '../../../../src/lib/databases/servers.ts';
 import { startHint } from '../../../../src/data/databases/setup/take-steps.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { Histories } from '../../../../src/interfaces/history.ts';
-import type { RedisServers } from '../../../../src/interfaces/redis-servers.ts';
 import type { Replicas } from '../../../../src/interfaces/replicas.ts';
 import type { Servers } from '../../../../src/interfaces/servers.ts';
-import { findAddonById } from '../../../../src/ledger/addons/attachments.ts';
 import { SERVER_OWNER } from '../../../../src/ledger/events/actor.ts';
 import { DEFAULT_HISTORY } from '../../../../src/ledger/wal-history/history-types.ts';
 import { currentSlug } from '../../../../src/ledger/releases/current-release.ts';
 import { seesMajority } from '../../../../src/monitoring/notifications/senders.ts';
 import { BLOCKED_MS_MAX } from '../../../../src/hosts/upgrades/next-move.ts';
-import { coveredBy } from '../../../../src/hosts/upgrades/redis-moves.ts';
 import { obstacleOf, stackObstacle } from '../../../../src/hosts/upgrades/server-steps.ts';
 import {
   waitForFollower,
   waitForHistory,
-  waitForMoves,
   waitForRelease,
   type FindWait,
 } from '../../../../src/hosts/upgrades/server-waits.ts';
@@ -32,7 +27,6 @@ export type ServerParts = SightParts & {
   readonly servers: Pick<Servers, 'replaceScripts'>;
   readonly histories: Pick<Histories, 'survey'>;
   readonly replicas: Pick<Replicas, 'replicate'>;
-  readonly redisServers: Pick<RedisServers, 'separate' | 'describe'>;
 };
 
 /**
@@ -42,7 +36,7 @@ export type ServerParts = SightParts & {
 type Performer = (parts: ServerParts, step: FoundStep, signal: AbortSignal) => Promise<void>;
 type AskWait = (...seen: Parameters<FindWait>) => Promise<ReturnType<FindWait>>;
 
-/** A start may rebuild indexes, and a follower or a move copies all data. That work goes on after the limit. */
+/** A start may rebuild indexes, and a follower copies all data. That work goes on after the limit. */
 const SETTLE_MS = 60 * 60_000;
 const LOOK_MS = 1_000;
 const BY_KITH = { user: SERVER_OWNER, request: null } as const;
@@ -52,7 +46,6 @@ export const PERFORMERS: Readonly<Partial<Record<StepKind, Performer>>> = {
   'server-scripts': updateScripts,
   'server-follower': addFollower,
   'server-history': startHistory,
-  'separate-redis': separateRedis,
 };
 
 async function updateScripts(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
@@ -92,25 +85,6 @@ async function startHistory(parts: ServerParts, step: FoundStep, signal: AbortSi
   await untilSettled(parts, server, waitForCopy, signal);
 }
 
-async function separateRedis(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
-  const { localPeer, redisServers } = parts;
-  const server = await mustServer(parts, step);
-  // The add-on's worker carries out a move, so one that an interrupted run began goes on.
-  await untilSettled(parts, server, waitForMoves, signal);
-  const sharing = sharingAddons(localPeer.view(), localPeer.peers(), server).slice(1);
-  for (const { id, name } of coveredBy(step.target ?? '', sharing)) {
-    const before = findAddonById(localPeer.view(), id);
-    if (before?.state !== 'provisioned') continue;
-    await redisServers.separate(before, SERVER_OWNER);
-    await untilSettled(parts, server, waitForMoves, signal);
-    const after = findAddonById(localPeer.view(), id);
-    if (after?.state === 'provisioned' && redisServers.describe(after).state === 'shared')
-      throw failure(
-        `"${name}" could not move, and stays on "${server.app.name}" with all its data. See \`kith doctor\``,
-      );
-  }
-}
-
 /** Gives up early if the wait is stuck, because all later steps queue behind this one. */
 async function untilSettled(
   { localPeer, addons }: ServerParts,
@@ -127,9 +101,8 @@ async function untilSettled(
     signal.throwIfAborted();
     const [view, peers] = [localPeer.view(), localPeer.peers()];
     if (!seesMajority(peers)) throw new CutOff();
-    const servers = watchedServers(view, peers, addons);
-    const server = servers.find((each) => each.app.id === app.id);
-    const wait = server === undefined ? null : await findWait(server, { view, peers, servers });
+    const server = watchedServers(view, peers, addons).find((each) => each.app.id === app.id);
+    const wait = server === undefined ? null : await findWait(server, { view, peers });
     if (wait === null) return;
     const [now, cause] = [performance.now(), `"${app.name}" is not ready. ${wait.note}`];
     if (!wait.isStuck) freeAt = now;

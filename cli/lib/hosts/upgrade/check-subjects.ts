@@ -1,7 +1,8 @@
 import { kindOf } from '../../../../src/hosts/upgrades/finish/step-lists.ts';
 import { INSTALLATION_STEPS } from '../../../../src/hosts/upgrades/installation-steps.ts';
 import { SERVER_STEPS } from '../../../../src/hosts/upgrades/server-steps.ts';
-import { SAFEGUARDS } from '../../../../src/ledger/settings/setting-types.ts';
+import { CLUSTER_SETTINGS } from '../../../../src/ledger/settings/setting-types.ts';
+import { isRetiredStep } from '../../../../src/ledger/upgrades/retired-steps.ts';
 import { orAbsent } from '../../api/or-absent.ts';
 import { UsageError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
@@ -12,7 +13,7 @@ export async function checkSubjects(
   unlisted: readonly string[],
   site: string | null,
 ): Promise<void> {
-  for (const id of unlisted.filter((each) => each.includes(':'))) {
+  for (const id of unlisted.filter((each) => each.includes(':') && !isRetiredStep(each))) {
     if (site !== null)
       context.screen.warn(`${site} lists no step "${id}". It is done, or its name is wrong.`);
     else if (!(await hasSubject(context, id)))
@@ -20,12 +21,12 @@ export async function checkSubjects(
   }
 }
 
-/** A safeguard that an admin has turned off has no step, which looks as if the step were done. */
+/** A setting's name counts as a finished step, although an admin may have turned the setting off. */
 export async function warnIfTurnedOff({ api, screen }: Context, unlisted: readonly string[]): Promise<void> {
-  const named = SAFEGUARDS.filter((name) => unlisted.includes(name));
+  const named = CLUSTER_SETTINGS.filter((name) => unlisted.includes(name));
   if (named.length === 0) return;
-  const { safeguards } = await api.get('/kith/cluster');
-  for (const name of named.filter((each) => safeguards?.[each] === false))
+  const { settings } = await api.get('/kith/cluster');
+  for (const name of named.filter((each) => settings?.[each] === false))
     screen.warn(`${name} was turned off, and stays off. To turn it on, run \`kith cluster:set ${name}=on\``);
 }
 

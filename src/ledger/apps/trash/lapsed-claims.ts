@@ -42,7 +42,6 @@ function* collaborators({ fold, state, app }: Restore): Generator<RestoreStep> {
 
 /** A loss of access ends only the links of live apps, so each link to an app that stayed must be justified again. */
 function* links({ before, fold, app, by }: Restore): Generator<RestoreStep> {
-  if (!before.safeguards.has('end-links')) return;
   const stayed = ({ id }: App): boolean => before.apps.get(id)?.destroyed === false;
   const ended = unbackedLinks(fold.view).filter(
     ({ tag, guest, host }) =>
@@ -88,9 +87,7 @@ function groupObstacle({ before, app }: Restore, { id, name, services }: AppGrou
   const mayJoin = (guest: App, host: App): boolean => mayOperate(actorOf(before, guest.owner), host);
   const isFirst = (app.group?.place ?? 0) < (found.first.group?.place ?? 0);
   const isWelcome = isFirst ? found.apps.every((each) => mayJoin(each, app)) : mayJoin(app, found.first);
-  return isWelcome || !before.safeguards.has('end-links')
-    ? null
-    : "the apps' owners lack access to each other's apps";
+  return isWelcome ? null : "the apps' owners lack access to each other's apps";
 }
 
 function* internalPorts({ fold, state, app }: Restore): Generator<RestoreStep> {
@@ -140,12 +137,12 @@ function* addresses({ before, fold, app, wish, by }: Restore): Generator<Restore
 }
 
 function* domains({ before, fold, app, by }: Restore): Generator<RestoreStep> {
-  const reserved = before.safeguards.has('reserve-names') ? new ReservedNames(before, null) : null;
+  const reserved = new ReservedNames(before, null);
   for (const { hostname, addedBy } of app.domains.values()) {
     const reservation =
       addedBy?.isAdmin === true
         ? null
-        : reserved?.againstDomain(actorOf(before, addedBy?.user ?? by.user), hostname);
+        : reserved.againstDomain(actorOf(before, addedBy?.user ?? by.user), hostname);
     const reason = before.domains.has(hostname) ? 'another app has taken it' : reservation?.reason;
     if (reason === undefined) continue;
     yield* removeDomain(fold, { type: 'domain.remove', app: app.id, hostname });

@@ -65,7 +65,7 @@ function* flawsOf(server: WatchedServer): Generator<Problem> {
   }
 }
 
-/** What the upgrade steps `server-scripts` and `separate-redis` would mend, under the ids that scripts know. */
+/** Old scripts and shared Redis servers, unless an admin has declined to mend them. */
 function* leftoversOf(
   view: View,
   peers: readonly PeerStatus[],

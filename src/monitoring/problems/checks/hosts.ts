@@ -19,7 +19,6 @@ import { IMPORTING_STACK, NO_STACK } from '../../../deploys/stack/stack-order.ts
 import { currentName } from '../../../api/hosts/peer.ts';
 import { isoTime } from '../../../api/time.ts';
 import { volumesAt } from '../../../ledger/volumes/volumes-at.ts';
-import { enforcesReserve } from '../../../lib/limits/disk-reserve.ts';
 import { stillOnText } from '../../../data/backups/takeover-evidence.ts';
 import { diskLevels, type DiskLevel } from '../../../lib/limits/disk-filling.ts';
 import type { Crowded } from '../kinds/disk-uses.ts';
@@ -95,7 +94,7 @@ export function diskProblems(view: View, { peer, disk }: PeerFacts): readonly Pr
     ];
   return diskLevels(view, { peer, disk }).flatMap((level) => {
     if (level.disk === 'data' && freeMiB < FLOOR_MIB)
-      return problem('disk_nearly_full', { ...on('data'), freeMiB, hasReserve: enforcesReserve(view) });
+      return problem('disk_nearly_full', { ...on('data'), freeMiB });
     return level.isFilling ? problem('disk_filling', { ...on(level.disk), ...level }) : [];
   });
 }

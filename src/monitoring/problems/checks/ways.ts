@@ -7,9 +7,8 @@ import { describeBypass } from '../../../api/ways/describe-way.ts';
 import { fileWays } from '../../../ledger/ways/file-ways.ts';
 import { hostWays } from '../../../ledger/ways/host-ways.ts';
 import { isSurprising, networkWays, type NetworkWay } from '../../../api/ways/network-ways.ts';
-import { lockOf, rootApps } from '../../../ledger/ways/root-apps.ts';
+import { rootApps } from '../../../ledger/ways/root-apps.ts';
 import { assertNever } from '../../../step.ts';
-import { isAdvised } from '../../../hosts/upgrades/safeguard-steps.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
 import { changersOf } from '../../../api/ways/changers-of.ts';
@@ -29,11 +28,11 @@ export function bypassProblems(
     );
 }
 
-/** Devices that equal root, which older versions granted without consent, and writers that no lock keeps out. */
+/** Devices that equal root, and writers that no lock keeps out. */
 export function privilegeProblems(view: View): readonly Problem[] {
   return liveApps(view)
     .filter(({ id }) => rootApps(view).has(id))
-    .flatMap((app) => [...deviceProblems(view, app), ...writerProblems(view, app)]);
+    .flatMap((app) => [...deviceProblems(app), ...writerProblems(view, app)]);
 }
 
 function bypassProblem(app: App, way: NetworkWay): Problem | null {
@@ -83,7 +82,7 @@ function bypassProblem(app: App, way: NetworkWay): Problem | null {
   }
 }
 
-function deviceProblems(view: View, app: App): readonly Problem[] {
+function deviceProblems(app: App): readonly Problem[] {
   const paths = hostWays(app).flatMap(({ access, equalsRoot }) =>
     equalsRoot && access.kind === 'device' ? access.path : [],
   );
@@ -92,8 +91,6 @@ function deviceProblems(view: View, app: App): readonly Problem[] {
     problem('device_equals_root', {
       app: app.name,
       devices: [...new Set(paths)].join(', '),
-      isLocked: lockOf(view, app) !== null,
-      advisesLock: isAdvised(view, 'strict-root'),
     }),
   ];
 }
@@ -107,7 +104,6 @@ function writerProblems(view: View, app: App): readonly Problem[] {
         user,
         kind,
         other: writer.name,
-        advisesLock: isAdvised(view, 'strict-root'),
       }),
     ),
   );

@@ -32,8 +32,8 @@ type DynoCrashing = Given<
 type CheckFailing = NamedDyno & Given<'host' | 'why', { excuse?: string | undefined }>;
 type DynoSlowStart = Given<'app' | 'dyno' | 'host', { isFetching: boolean; seconds: number }>;
 type LackedArch = Given<'app' | 'release' | 'arch' | 'why' | 'hint', { hasFailed: boolean }>;
-type RootDevice = Given<'app' | 'devices', { isLocked: boolean; advisesLock: boolean }>;
-type RootShare = Given<'app' | 'user' | 'kind' | 'other', { advisesLock: boolean }>;
+type RootDevice = Given<'app' | 'devices'>;
+type RootShare = Given<'app' | 'user' | 'kind' | 'other'>;
 type LinkWithoutRight = Given<'app' | 'use' | 'owner' | 'needs' | 'other' | 'command', { remedy: Remedy }>;
 
 const DYNO_CAUSES = [
@@ -324,25 +324,12 @@ export const APP_KINDS = {
       remedy,
     }),
   },
-  links_not_ended: {
-    subject: 'cluster',
-    severity: 'info',
-    describe: () => ({
-      what: "When a user loses access to an app, the user's own apps keep their links to it",
-      hint: 'To end such links from now on, run `kith cluster:set end-links=on`',
-      remedy: { type: 'set_safeguard', safeguard: 'end-links' },
-    }),
-  },
   device_equals_root: {
     subject: 'app',
-    severity: 'warning',
-    describe: ({ app, devices, isLocked, advisesLock }: RootDevice) => ({
+    severity: 'info',
+    describe: ({ app, devices }: RootDevice) => ({
       what: `"${app}" can use ${devices}, which may equal root on its host`,
-      severity: isLocked ? 'info' : 'warning',
-      ...lockAdvice(
-        `If it does not need that, remove the device from its Compose file or pin. For a serial adapter, use its path in /dev/serial/by-id${isLocked ? '. Only admins can change the app' : ''}`,
-        advisesLock && !isLocked,
-      ),
+      hint: 'If it does not need that, remove the device from its Compose file or pin. For a serial adapter, use its path in /dev/serial/by-id. Only admins can change the app',
     }),
   },
   privileged_volume_shared: { subject: 'app', severity: 'warning', describe: sharedText },
@@ -369,19 +356,10 @@ function stuckText(given: Given<'app' | 'appId' | 'id' | 'name' | 'type', StuckR
   };
 }
 
-function sharedText({ app, user, kind, other, advisesLock }: RootShare): Description {
+function sharedText({ app, user, kind, other }: RootShare): Description {
   return {
     what: `"${app}" equals root on its host, and ${user} can write to one of its ${kind}s through "${other}"`,
-    ...lockAdvice(`End the share, or that user's access: see \`kith access -a ${other}\``, advisesLock),
-  };
-}
-
-/** The way to root stays a problem if an admin declines `strict-root`. Only this advice ends. */
-function lockAdvice(hint: string, isAdvised: boolean): Omit<Description, 'what'> {
-  if (!isAdvised) return { hint };
-  return {
-    hint: `${hint}. To let only admins change such apps, run \`kith cluster:set strict-root=on\``,
-    remedy: { type: 'set_safeguard', safeguard: 'strict-root' },
+    hint: `End the share, or that user's access: see \`kith access -a ${other}\``,
   };
 }
 

@@ -252,13 +252,12 @@ export const HOST_KINDS = {
     subject: 'host',
     severity: 'warning',
     alarm: DISK,
-    describe(disk: Crowded & Readonly<{ freeMiB: number; hasReserve: boolean }>) {
+    describe(disk: Crowded & Readonly<{ freeMiB: number }>) {
       const advice = spaceAdvice(disk, collectHint(disk));
       return {
         ...advice,
         about: disk.peer,
         what: `The disk of "${disk.host}" has ${disk.freeMiB} MiB free, too little for new slugs`,
-        hint: `${advice.hint}${disk.hasReserve ? '' : '. To keep copies and backups from filling a disk, run `kith cluster:set keep-reserve=on`'}`,
       };
     },
   },

@@ -2,7 +2,6 @@ import { isoTime } from '../../../api/time.ts';
 import { digest } from '../../../ledger/codec.ts';
 import { CLUSTER_ALARM, HOST_ALARM, REPAIR_MS } from '../alarm-rules.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
-import { listSome } from '../../../lib/text/list-some.ts';
 
 type ClusterCertificate = Given<'domain', { isPublic: boolean }>;
 type Certificate = Readonly<{ expiresAt: number }> &
@@ -12,8 +11,6 @@ type ToldUrl = Given<
   'app' | 'project' | 'told' | 'best',
   { entry: string | undefined; reach: 'all' | 'hosts' | 'none' }
 >;
-
-const APPS_NAMED_MAX = 10;
 
 export const NAME_KINDS = {
   certificate_expires: {
@@ -55,25 +52,6 @@ export const NAME_KINDS = {
     describe: ({ app, owner, domain, why, steps }: Given<'app' | 'owner' | 'domain' | 'why' | 'steps'>) => ({
       what: `The app "${app}" of ${owner} has "${domain}", but ${why}`,
       hint: steps,
-    }),
-  },
-  names_not_reserved: {
-    subject: 'cluster',
-    severity: 'info',
-    describe: () => ({
-      what: "Any user with an app can take the dashboard's name, or names in the DNS hook's zones",
-      hint: 'See `kith zones`, then reserve them for admins: `kith cluster:set reserve-names=on`',
-      remedy: { type: 'set_safeguard', safeguard: 'reserve-names' },
-    }),
-  },
-  names_not_private: {
-    subject: 'cluster',
-    severity: 'info',
-    describe: ({ apps, suffixes }: Readonly<{ apps: readonly string[]; suffixes: readonly string[] }>) => ({
-      what: `If a port is forwarded to a host, anyone on the internet can reach these apps as ${suffixes.map((suffix) => `APP.${suffix}`).join(' or ')}`,
-      why: listSome(apps, APPS_NAMED_MAX),
-      hint: 'Give the public apps a custom domain, then run `kith cluster:set private-names=on`',
-      remedy: { type: 'set_safeguard', safeguard: 'private-names' },
     }),
   },
   service_name_taken: {

@@ -17,8 +17,6 @@ import { setLogging } from './set-logging.ts';
 import { hasOutdatedLogins } from '../../../../../src/ledger/volumes/recovery.ts';
 
 const PROVIDER = 'kith-postgresql';
-/** From `services/postgresql/settings`. It shows that the safeguard's settings are gone. */
-const USUAL_PREFIX = /^\w+@\w+ [A-Z]+:  /;
 
 type Parts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'self'>;
@@ -31,7 +29,7 @@ type Parts = {
   readonly lives: () => ReadonlyMap<DynoId, DynoLife>;
 };
 
-/** Makes the PostgreSQL server on this host log as the safeguard `week-of-logs` says, and screens its output. */
+/** Sets up the log of the PostgreSQL server on this host, and screens its output. */
 export class ServerLogs {
   readonly #parts: Parts;
   readonly #logs = new Map<DynoId, ServerLog>();
@@ -48,12 +46,12 @@ export class ServerLogs {
           .values()
           .filter((life) => this.#needsSettings(life)),
       workOf: ({ slot }) => `set up the log of ${slot.app}`,
-      inputsOf: ({ dyno }) => [dyno, this.#isWanted],
+      inputsOf: ({ dyno }) => [dyno],
       cancels: true,
       run: (_, signal) =>
         new PostgresServer(addons.serverUrl(PROVIDER)?.href ?? '', addressHere(internalHost)).with(
           signal,
-          (client) => setLogging(client, this.#isWanted),
+          setLogging,
         ),
     });
     this.#wake = wake;
@@ -61,20 +59,15 @@ export class ServerLogs {
 
   /** @returns the text for the server's own log, if any */
   read(app: AppId, line: OutputLine & { readonly dyno: DynoId }): string | null {
-    if (!this.#isWanted && USUAL_PREFIX.test(line.text)) this.#logs.delete(line.dyno);
     const known = this.#logs.get(line.dyno);
     if (known !== undefined) return known.read(line);
-    // The settings are part of the data, so a restored or former server may have them without the safeguard.
-    if (!line.text.includes(LOG_MARK) && !(this.#isWanted && this.#isServer(app) !== false)) return line.text;
+    // The settings are part of the data, so a restored or former server may have them too.
+    if (!line.text.includes(LOG_MARK) && this.#isServer(app) === false) return line.text;
     for (const dyno of this.#logs.keys()) if (!this.#parts.lives().has(dyno)) this.#logs.delete(dyno);
     const log = new ServerLog({ ...this.#parts, ownerOf: (addon) => this.#ownerOf(app, addon) });
     this.#logs.set(line.dyno, log);
     this.#wake();
     return log.read(line);
-  }
-
-  get #isWanted(): boolean {
-    return this.#parts.localPeer.view().safeguards.has('week-of-logs');
   }
 
   /** Null while this host lacks the key of the provider's settings. */
@@ -86,9 +79,8 @@ export class ServerLogs {
     }
   }
 
-  #needsSettings({ dyno, slot, state }: DynoLife): boolean {
-    if (state.tag !== 'up' || !runsServerScript(slot) || !(this.#isWanted || this.#logs.has(dyno)))
-      return false;
+  #needsSettings({ slot, state }: DynoLife): boolean {
+    if (state.tag !== 'up' || !runsServerScript(slot)) return false;
     const { localPeer } = this.#parts;
     const app = localPeer.view().apps.get(slot.app);
     const volume =
@@ -99,7 +91,7 @@ export class ServerLogs {
   /** Any app can print what a server prints, so only the provider's own server is believed. */
   #ownerOf(server: AppId, id: AddonId): Owner | null {
     const { localPeer, addons, closing } = this.#parts;
-    if (closing.aborted || !this.#isWanted || this.#isServer(server) !== true) return null;
+    if (closing.aborted || this.#isServer(server) !== true) return null;
     const view = localPeer.view();
     const addon = findAddonById(view, id);
     if (addon?.service !== PROVIDER || view.apps.get(addon.app)?.destroyed) return null;
