@@ -30,7 +30,7 @@ if (classes.length === 0 || classes.includes('blocked')) process.exitCode = 1;
 function judge(cwd: string): Verdict {
   try {
     const found = findProject({ cwd, env: { HOME: homedir(), PWD: cwd } });
-    return classOf(planFiles(found, { isLegacy: false, allows: () => true }));
+    return classOf(planFiles(found, { allows: () => true }));
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     return { class: 'blocked', reasons: [error.message], differences: [], allow: [] };

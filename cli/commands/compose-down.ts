@@ -1,5 +1,5 @@
 import { mustFindProjectApps } from '../lib/deploys/compose/apply/project-apps.ts';
-import { destroyApps, sharesAmong, stopApps } from '../lib/deploys/compose/lifecycle.ts';
+import { destroyApps, mustNotShareOutside, stopApps } from '../lib/deploys/compose/lifecycle.ts';
 import { chosenProject, PROJECT_FLAGS, projectName } from '../lib/deploys/compose/file/project.ts';
 import { foreignApps } from '../lib/foreign-apps.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
@@ -45,7 +45,7 @@ export default defineCommand({
       .filter(({ marker }) => args.services.length === 0 || args.services.includes(marker.service))
       .map(({ app }) => app)
       .toReversed();
-    const shares = flags.volumes ? await sharesAmong(api, apps) : [];
+    if (flags.volumes) await mustNotShareOutside(api, apps);
     if (flags.volumes)
       await confirm(
         world,
@@ -53,7 +53,7 @@ export default defineCommand({
         flags.confirm,
         `This destroys ${apps.join(', ')} with all releases, volumes and add-ons${flags.confirm === undefined ? await stopsAtSites(context, apps) : ''}`,
       );
-    await (flags.volumes ? destroyApps(context, project, apps, shares) : stopApps(context, apps));
+    await (flags.volumes ? destroyApps(context, project, apps) : stopApps(context, apps));
     if (screen.isJson) screen.json({ project, apps, destroyed: flags.volumes });
   },
 });

@@ -112,7 +112,7 @@ function LastPoint({ app, info }: Props): VNode {
   // An unfinished rollback is offered again.
   const last = info.points.find(({ id }) => latest?.id === info.unfinished && id === latest?.to) ?? latest;
   const isBusy = job !== null && RUNNING_STAGES.includes(job.stage);
-  const mayStart = app.may.deploy && app.may.operate && info.keeps_points && !isBusy;
+  const mayStart = app.may.deploy && app.may.operate && !isBusy;
   return (
     <Section title="Way back" tools={mayStart && <BackUp info={info} />}>
       {isBusy && (
@@ -141,14 +141,11 @@ function LastPoint({ app, info }: Props): VNode {
           {mayStart && mayInstall() && <RollBack app={app} point={last} />}
         </div>
       )}
-      {info.keeps_points ? (
-        <p class="muted">
-          A restore point holds the version and all data of one moment. Update saves one first.{' '}
-          <a href={appLink(app.name, 'data')}>Show all copies</a>
-        </p>
-      ) : (
-        <p class="muted">Upgrade Kith on every host to save restore points.</p>
-      )}
+
+      <p class="muted">
+        A restore point holds the version and all data of one moment. Update saves one first.{' '}
+        <a href={appLink(app.name, 'data')}>Show all copies</a>
+      </p>
     </Section>
   );
 }

@@ -78,7 +78,7 @@ test.each([
 test.each([true, false])(
   'an optional privilege leaves no open question if its consent is %s',
   (isAllowed) => {
-    const plan = planEntry(readEntry('uptime-kuma'), { isLegacy: false, allows: () => isAllowed });
+    const plan = planEntry(readEntry('uptime-kuma'), { allows: () => isAllowed });
     expect(plan.wishes).toEqual(plan.granted);
     expect(plan.services[0]?.privileges).toEqual(isAllowed ? [{ kind: 'capability', name: 'NET_RAW' }] : []);
   },

@@ -28,7 +28,7 @@ async function planConfined(service: object, top: object = {}, variables = ''): 
     [`${OUTSIDE}/compose.yaml`]: 'services: { base: { image: hidden } }',
   });
   using _ = confineTo(cwd);
-  return planFiles(findProject({ cwd, env: { KEY: 'hidden' } }, { name: 'shop' }), { isLegacy: false });
+  return planFiles(findProject({ cwd, env: { KEY: 'hidden' } }, { name: 'shop' }), {});
 }
 
 test.for<[string, ...Parameters<typeof planConfined>]>([

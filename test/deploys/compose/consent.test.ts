@@ -18,17 +18,12 @@ let dir: Awaited<ReturnType<typeof tempDir>>;
 
 beforeEach(async () => {
   [api, dir] = await Promise.all([startApi(), tempDir()]);
-  runAgentOf(FORMAT);
+  api.localPeer.announce({ runtime: 'docker', format: FORMAT });
 });
 afterEach(async () => {
   await api[Symbol.asyncDispose]();
   await dir[Symbol.asyncDispose]();
 });
-
-function runAgentOf(format: number): void {
-  api.localPeer.statuses.length = 0;
-  api.localPeer.announce({ runtime: 'docker', format });
-}
 
 type Run = {
   readonly answer?: string;
@@ -94,28 +89,6 @@ test('revokes what leaves the file, keeps other privileges, and never restores a
   expect((await up(NET)).has).toEqual(['gpus']);
 });
 
-test('an older project stays the same until --allow', async () => {
-  runAgentOf(9);
-  const keys = `${NET}, cap_drop: [ALL]`;
-  await up(keys);
-  const before = api.localPeer
-    .view()
-    .apps.values()
-    .toArray()
-    .map(({ current }) => current);
-  runAgentOf(FORMAT);
-  expect(await up(keys, { answer: 'y' })).toMatchObject({ asked: false, has: [] });
-  expect(
-    api.localPeer
-      .view()
-      .apps.values()
-      .toArray()
-      .map(({ current }) => current),
-  ).toEqual(before);
-  await up(keys, { flags: ['--allow=all'] });
-  expect((await up(keys)).has).toEqual(['capability']);
-});
-
 test("the host's network equals root with NET_ADMIN, and stays revoked", async () => {
   const keys = `${NET}, network_mode: host`;
   await up(NET, { answer: 'y' });
@@ -142,12 +115,6 @@ test('extra_hosts needs consent only to open the host', async () => {
 test('host.docker.internal in a variable asks to open the host', async () => {
   const keys = 'environment: { OLLAMA: "http://host.docker.internal:11434" }';
   expect(await up(keys, { answer: 'y' })).toMatchObject({ asked: true, has: ['host_ports'] });
-});
-
-test('with an older agent, a project starts without its extra_hosts', async () => {
-  runAgentOf(12);
-  const { has } = await up(`${NET}, extra_hosts: ["pc:host-gateway"]`, { flags: ['--allow=all'] });
-  expect([has, await extraHosts()]).toEqual([['capability'], null]);
 });
 
 const OWN_DATA = `${NET}, volumes: ['/srv/no-such-app:/data']`;
@@ -201,10 +168,50 @@ test('a service keeps the disk that it has', async () => {
   expect((await up('devices: [/dev/sdb]')).said).not.toContain('unpin');
 });
 
-test('an older project needs consent for a disk only with strict-root', async () => {
-  await up('');
-  await api.call('PATCH', '/apps/shop-vpn/config-vars', { KITH_COMPOSE: markerOfEdition(10) });
-  for (let run = 0; run < 2; run += 1) expect((await up(DISK)).said).not.toContain('--allow');
-  await api.call('PATCH', '/kith/cluster', { safeguards: { 'strict-root': true } });
-  expect((await up(DISK)).said).toContain('Not granted');
+const WEB = '/kith/apps/shop-vpn/containers/web';
+const STORED = "ports: ['8443:8443', '7777:7777'], volumes: ['/srv/shop:/data']";
+
+/** The app, marker, names, port and volume that Kith gave this service before format 10. */
+async function deployAsBefore(): Promise<void> {
+  await api.deployedApp('shop-vpn');
+  const marker = {
+    project: 'shop',
+    service: 'vpn',
+    type: 'web',
+    settings: ['port'],
+    volumes: ['dir-srv-shop'],
+  };
+  const services = [{ type: 'web', names: ['vpn'], ports: [8443, 7777] }];
+  for (const [method, path, body] of [
+    ['PATCH', '/apps/shop-vpn/config-vars', { KITH_COMPOSE: JSON.stringify(marker) }],
+    ['PUT', '/kith/apps/shop-vpn/service-names', { group: 'shop', services }],
+    ['PATCH', WEB, { port: 7777 }],
+    ['POST', '/kith/apps/shop-vpn/volumes', { name: 'dir-srv-shop' }],
+    ['PATCH', '/kith/apps/shop-vpn/volumes/dir-srv-shop', { mount: { type: 'web', path: '/data' } }],
+  ] as const)
+    expect((await api.call(method, path, body)).body).not.toHaveProperty('message');
+  vi.spyOn(api.localPeer, 'checkFolder').mockResolvedValue({ state: 'ready' });
+}
+
+test('a path that has a volume keeps it, and the web port stays', async () => {
+  await deployAsBefore();
+  for (let run = 0; run < 2; run += 1) {
+    const { said } = await up(STORED, { flags: ['--allow=folders'] });
+    expect(said).toContain('x-kith.folders');
+    expect(said).toContain('127.0.0.1:1');
+    const { port, privileges = [] } = (await api.call('GET', WEB)).body as ContainerResource;
+    expect([port, privileges]).toEqual([7777, []]);
+    expect((await api.call('GET', '/kith/apps/shop-vpn/volumes')).body).toMatchObject([
+      { name: 'dir-srv-shop', mount: { type: 'web', path: '/data' } },
+    ]);
+    expect(JSON.stringify((await api.call('GET', '/kith/apps/shop-vpn/routing')).body)).not.toContain('8443');
+  }
+});
+
+test('x-kith.folders replaces the volume of a path', async () => {
+  await deployAsBefore();
+  await up(`${STORED}, x-kith: { folders: { /data: true } }`, { flags: ['--allow=folders'] });
+  expect((await api.call('GET', WEB)).body).toMatchObject({
+    privileges: [{ kind: 'folder', path: '/data' }],
+  });
 });

@@ -12,6 +12,6 @@ const SERVICES = {
 
 for (const [name, keys] of Object.entries(SERVICES)) {
   const compose = JSON.stringify({ services: { web: { image: 'nginx', ...keys } } });
-  await plan(compose, {}, { isLegacy: false, allows: () => true });
+  await plan(compose, {}, { allows: () => true });
   process.stdout.write(`${name}\n`);
 }

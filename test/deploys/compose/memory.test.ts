@@ -7,19 +7,17 @@ import { plan } from './plan.ts';
 const ALL = { mem_limit: '6144m', mem_reservation: '100m', cpus: 1.5, pids_limit: 50 };
 
 test.each([
-  ['', false, {}],
-  ['mem_limit: 0, pids_limit: -1, cpus: many', false, {}],
-  ['mem_limit: 6g, mem_reservation: 100m, cpus: 1.5, pids_limit: 50', false, ALL],
+  ['', {}],
+  ['mem_limit: 0, pids_limit: -1, cpus: many', {}],
+  ['mem_limit: 6g, mem_reservation: 100m, cpus: 1.5, pids_limit: 50', ALL],
   [
     'deploy: { resources: { limits: { memory: 6g, cpus: "1.5", pids: 50 }, reservations: { memory: 100m } } }',
-    false,
     ALL,
   ],
-  ['mem_limit: 1k, mem_reservation: 1g', false, { mem_limit: '6m', mem_reservation: '6m' }],
-  ['mem_limit: 6g, x-kith: { size: basic }', false, { mem_limit: '1024m' }],
-  ['mem_limit: 600m, cpus: 2', true, { mem_limit: '2048m' }],
-])('plans and exports the limits of "%s" (legacy: %s)', async (keys, isLegacy, exported) => {
-  const { services } = await plan(`services: { a: { image: a, ${keys} } }`, {}, { isLegacy });
+  ['mem_limit: 1k, mem_reservation: 1g', { mem_limit: '6m', mem_reservation: '6m' }],
+  ['mem_limit: 6g, x-kith: { size: basic }', { mem_limit: '1024m' }],
+])('plans and exports the limits of "%s"', async (keys, exported) => {
+  const { services } = await plan(`services: { a: { image: a, ${keys} } }`);
   expect(services.map(({ settings, size }) => limitKeys(settings, size ?? 'Basic').keys)).toEqual([exported]);
 });
 

@@ -3,7 +3,7 @@ import { networkKeys } from '../../../cli/lib/deploys/export/network-keys.ts';
 import { plan } from './plan.ts';
 import { tunnelRule } from '../../../src/dynos/containers/tunnel-rule.ts';
 
-const ALLOWED = { isLegacy: false, allows: () => true };
+const ALLOWED = { allows: () => true };
 const VPN = `services:
   torrents: { image: a, network_mode: 'service:vpn' }
   vpn: { image: b, cap_add: [NET_ADMIN], devices: [/dev/net/tun], ports: ['8080:8080'] }`;
@@ -19,17 +19,15 @@ test('starts a sidecar after its VPN, which needs no pin', async () => {
 });
 
 test('refuses a sidecar without consent', async () => {
-  const { notes } = await plan(VPN, {}, { isLegacy: false });
+  const { notes } = await plan(VPN);
   expect(notes.find(({ blocks }) => blocks)?.text).toContain('--allow network');
 });
 
-test('applies other modes and hostnames, but not to an existing project', async () => {
+test('applies other modes and hostnames', async () => {
   expect((await plan(OTHERS, {}, ALLOWED)).services).toMatchObject([
     { type: 'web', published: [], privileges: [{ kind: 'host_network' }] },
     { settings: { offline: true, hostname: 'kitchen' } },
   ]);
-  const [home, vault] = (await plan(OTHERS)).services;
-  expect([home?.privileges, vault?.settings]).toEqual([[], { boot_timeout: 600 }]);
 });
 
 test('an exported sidecar cannot start without its VPN', () => {

@@ -68,7 +68,7 @@ test('merges anchors, extends, includes and the override file', async () => {
       volumes: [{ name: 'dir-sub' }],
     },
   ]);
-  expect(services[1]?.settings).toEqual({ user: 'app', port: 80, boot_timeout: 600 });
+  expect(services[1]?.settings).toEqual({ user: 'app', port: 80, boot_timeout: 600, sized: false });
 });
 
 test.each([
@@ -143,7 +143,7 @@ test('reads rarer spellings of values', async () => {
     size: null,
     check: { interval: 86_400 },
     volumes: [{ path: '/data' }, { path: '/e', isReadOnly: true }],
-    files: { '/c': { mode: 0o440 }, '/f': { mode: 0o444 } },
+    files: { '/c': { mode: 0o440 }, '/f': { mode: 0o644 } },
   });
 });
 
@@ -164,7 +164,7 @@ test.each([
   ['ports: [9000, "8080:80", 443]', 80],
   ['ports: [80, { target: 81, app_protocol: http }]', 81],
   ['ports: [5432, 8080/udp], expose: [80]', undefined],
-  ['ports: ["127.0.0.1:80:80", "[::1]::8080"]', undefined],
+  ['ports: ["127.0.0.1:80:80", "[::1]::8080"]', 80],
   ['ports: [80], x-kith: { http_port: false }', undefined],
 ])('chooses the HTTP port for %s', async (keys, port) => {
   expect((await plan(one(keys))).services[0]?.settings.port).toBe(port);
@@ -191,7 +191,8 @@ test('translates limits, checks, devices and mounted files', async () => {
     'deploy: { replicas: 2, resources: { limits: { memory: 0.75G } } }, entrypoint: run, devices: [/dev/dri], healthcheck: { test: [CMD, ok], interval: 1m30s }, configs: [{ source: c, mode: 0440 }]';
   expect((await plan(`${one(keys)}configs: { c: { content: abc } }`)).services[0]).toMatchObject({
     quantity: 2,
-    size: 'Standard-2X',
+    size: 'Basic',
+    settings: { memory_mib: 768 },
     command: [],
     devices: ['/dev/dri'],
     check: { command: ['ok'], interval: 90 },
@@ -209,7 +210,6 @@ test('reports every key that it does not use, at any depth', async () => {
     'volumes[1]',
     'imag',
     'x-kith.typo',
-    'deploy.resources.limits.cpus',
     'ports[0].mode',
   ]);
 });

@@ -7,7 +7,7 @@ const HOST = '127.0.0.0/8,::1';
 /** The main port, the rules other than timeouts, and the published ports. */
 async function summary(ports: string, options: PlanOptions = {}, rest = 'image: box'): Promise<string> {
   const file = `services: { box: { ${rest}, ports: [${ports}] } }`;
-  const { services } = await plan(file, {}, { isLegacy: false, allows: () => true, ...options });
+  const { services } = await plan(file, {}, { allows: () => true, ...options });
   const { settings, rules, published } = services[0]!;
   return [
     settings.port ?? 'none',
@@ -59,16 +59,25 @@ test('publishes nothing without consent', async () => {
   expect(await summary('80:80, 81:81, 53:53/udp', { allows: () => false })).toBe('80 port:81=auto');
 });
 
-test('an existing project keeps its web port and gets no rules', async () => {
-  const legacy = { isLegacy: true, allows: () => false };
-  expect(await summary('8443:8443, 25565-25570:25565-25570', legacy)).toBe('25566');
-  expect(await summary('127.0.0.1:80:80', legacy)).toBe('none');
-  expect(await summary('80:80, 443:443, 222:22', { isLegacy: true })).toBe('80 222:22/tcp');
+function deployedOn(webPort: number | null, plainPorts: readonly number[] = []): PlanOptions {
+  const service = { volumePaths: [], volumeKeys: [], folderPaths: [], webPort, plainPorts };
+  return { deployed: new Map([['box', service]]), allows: () => false };
+}
+
+test('a service keeps its web port while the file lists it', async () => {
+  expect(await summary('3000:3000, 80:80', deployedOn(3000))).toBe('3000 port:80=auto');
+  expect(await summary('80:80', deployedOn(3000))).toBe('80');
+  expect(await summary('80:80', deployedOn(null))).toBe('80');
+});
+
+test('a port that has run without a URL gets none from a guess', async () => {
+  expect(await summary('8443:8443, 25565-25570:25565-25570', deployedOn(25_566, [8443]))).toBe('25566');
+  expect(await summary('127.0.0.1:80:80', deployedOn(null, [80]))).toBe('none');
 });
 
 test("lists a host's port that the URL replaces", async () => {
   const file = 'services: { a: { image: box, ports: ["8081:80"] }, b: { image: box, ports: ["80"] } }';
-  const { notes } = await plan(file, {}, { isLegacy: false });
+  const { notes } = await plan(file);
   expect(notes.map(({ text }) => text)).toEqual(["The app's URL takes the place of port 8081 on the hosts"]);
 });
 

@@ -13,7 +13,7 @@ async function planOne(keys: string, isAllowed = true) {
   const { services, wishes, notes } = await plan(
     `services: { a: { image: a, ${keys} } }`,
     {},
-    { isLegacy: false, allows: () => isAllowed },
+    { allows: () => isAllowed },
   );
   return { ...(services[0] ?? expect.unreachable()), wishes, notes };
 }

@@ -14,19 +14,10 @@ networks:
 `;
 
 test("a service joins its networks under Docker's names", async () => {
-  const { services, notes } = await plan(FILE, {}, { isLegacy: false });
+  const { services, notes } = await plan(FILE);
   expect(services).toMatchObject([
     { names: ['web', 'shop-web-1'], networks: ['Metrics', 'blog_default', 'front', 'shop_back'] },
     { names: ['db'], networks: ['shop_default'] },
   ]);
   expect(notes.filter(({ at }) => at.startsWith('networks.'))).toEqual([]);
-});
-
-test('a legacy project joins no network', async () => {
-  const { services, notes } = await plan(FILE, {}, { isLegacy: true });
-  expect(services.map(({ names, networks }) => [names, networks])).toEqual([
-    [['web'], undefined],
-    [['db'], undefined],
-  ]);
-  expect(notes.find(({ at }) => at === 'networks.front.external')?.text).toContain('--network');
 });

@@ -30,12 +30,11 @@ test.each([
   expect(notes).toMatchObject([{ text: expect.stringContaining(text), blocks: false }]);
 });
 
-test('escapes dotted names in new projects, and skips them in older ones', async () => {
+test('escapes dotted names', async () => {
   const environment = { 'a.b': '1', 'a-b': '2', 'a_2Eb.c[0]': '3', a_2Eb: '4' };
-  const config = (await plan(one({ environment }), {}, { isLegacy: false })).services[0]?.config ?? {};
+  const config = (await plan(one({ environment }))).services[0]?.config ?? {};
   for (const key of Object.keys(config)) expect(key).toMatch(CONFIG_KEY_PATTERN);
   expect(withRealNames(config)).toEqual(environment);
-  expect((await plan(one({ environment }))).services[0]?.config).toEqual({ a_2Eb: '4' });
 });
 
 test('a release describes a dotted variable by its real name', () => {
@@ -70,7 +69,7 @@ test.each([
   [{ restart: 'no', pull_policy: 'always', tty: true, command: 'a $UNSET' }, 'works as written'],
   [{ credential_spec: { file: 'a' } }, 'blocked'],
 ])('classifies %j as "%s"', async (keys, expected) => {
-  const planned = await plan(one(keys), {}, { isLegacy: false, allows: () => true });
+  const planned = await plan(one(keys), {}, { allows: () => true });
   expect(classOf(planned).class).toBe(expected);
 });
 

@@ -161,7 +161,7 @@ async function run(system: System, home: string, { env, earlier }: Options = {})
       : { cwd: `${home}/shop`, env: { HOME: home, PWD: `${home}/shop`, ...env } },
   );
   const reading = { ...newReading(), ...(earlier && { earlier: { source: earlier, dir: found.dir } }) };
-  const plan = whileReading(reading, () => planFiles(found, { isLegacy: false }));
+  const plan = whileReading(reading, () => planFiles(found, {}));
   const archives = [
     ...plan.services.flatMap((each) =>
       each.source.tag === 'build' ? [buildEntries(each, each.source)] : [],
@@ -317,9 +317,7 @@ test('a host repeats a run from Windows with the kept files', async () => {
   await using home = await tempDir();
   writeProject(home.path, withCrlf(PROJECT));
   const { plan, source } = await run('win32', home.path);
-  const again = whileReading(newReading(source), () =>
-    planFiles(filesOf('shop', source), { isLegacy: false }),
-  );
+  const again = whileReading(newReading(source), () => planFiles(filesOf('shop', source), {}));
   expect([again.services, again.stores]).toEqual([plan.services, plan.stores]);
 });
 

@@ -2,12 +2,11 @@ import type { BackupScheduleResource } from '../../../../src/api/data/backup.ts'
 import type { VolumeResource } from '../../../../src/api/data/volume.ts';
 import { poll } from '../../api/poll.ts';
 import { waitForApp } from '../compose/apply/wait.ts';
-import { ApiError, CliError } from '../../line/cli-error.ts';
+import { ApiError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { localZone } from '../../../../src/dynos/schedule/local-zone.ts';
-import { COPY_MS, volumesPath } from '../../data/volumes.ts';
+import { volumesPath } from '../../data/volumes.ts';
 import { replicateVolumes } from '../compose/apply/replicate.ts';
-import { orAbsent } from '../../api/or-absent.ts';
 import { requestLiveCopy } from '../../data/live-copies.ts';
 
 const FIRST_BACKUP_MS = 15 * 60_000;
@@ -16,17 +15,16 @@ type Protection = {
   readonly backsUp: boolean;
   readonly liveCopies: 'required' | 'if-possible' | 'none';
   readonly caches: readonly string[];
-  readonly isLegacy: boolean;
 };
 
 /** Where the cluster's policy is on, this only records the exceptions. */
 export async function protectApps(
   context: Context,
   apps: readonly string[],
-  { backsUp, liveCopies, caches, isLegacy }: Protection,
+  { backsUp, liveCopies, caches }: Protection,
 ): Promise<void> {
-  const found = await orAbsent(context.api.get('/kith/protection'));
-  const policy = found?.why_paused === null && (found.backups || found.copies) ? found : null;
+  const found = await context.api.get('/kith/protection');
+  const policy = found.why_paused === null && (found.backups || found.copies) ? found : null;
   if (policy === null && backsUp) await scheduleBackups(context, apps, caches);
   for (const volume of policy === null ? [] : await mountedVolumes(context, apps, [])) {
     if (!backsUp || caches.includes(volume.name)) await declineBackups(context, volume);
@@ -34,10 +32,7 @@ export async function protectApps(
       await requestLiveCopy(context.api, volume.app.name, volume.id, { enabled: false });
   }
   if (liveCopies === 'required') await replicateVolumes(context, apps);
-  else if (policy === null && liveCopies === 'if-possible' && !isLegacy)
-    await replicateIfPossible(context, apps, caches);
-  // On an older agent, the end of automatic failover restarts the dynos.
-  else if (policy !== null && liveCopies === 'none') for (const app of apps) await waitForApp(context, app);
+  else if (policy === null && liveCopies === 'if-possible') await replicateIfPossible(context, apps, caches);
 }
 
 async function declineBackups({ api, screen }: Context, { app, id, name }: VolumeResource): Promise<void> {
@@ -66,36 +61,6 @@ async function scheduleBackups(
   for (const app of apps) await waitForApp(context, app);
 }
 
-/**
- * Stores a backup of each volume. Unlike a run of its schedule, this needs no admin, and nightly backups do not expire it.
- * @returns the commands that restore them
- */
-export async function backUpNow(
-  context: Context,
-  apps: readonly string[],
-  caches: readonly string[],
-): Promise<readonly string[]> {
-  const { api, screen } = context;
-  const commands: string[] = [];
-  for (const volume of await mountedVolumes(context, apps, caches)) {
-    const { name, app } = volume;
-    const peer = await backupHost(context, volume);
-    const { id } = await screen
-      .progress(`Backing up ${name} of ${screen.app(app.name)} to ${peer}`, () =>
-        api.post(`${volumesPath(app.name, name)}/backups`, { peer }, { timeoutMs: COPY_MS }),
-      )
-      .catch((cause: unknown) => {
-        if (!(cause instanceof CliError)) throw cause;
-        throw new CliError(`Nothing was updated, because a backup failed: ${cause.message}`, {
-          hint: 'Try again, or add --no-backup',
-          cause,
-        });
-      });
-    commands.push(`kith volumes:restore ${name} --from ${id} -a ${app.name}`);
-  }
-  return commands;
-}
-
 /** Asks for live copies if another host could run the apps. The installation works without them. */
 async function replicateIfPossible(
   context: Context,
@@ -112,8 +77,6 @@ async function replicateIfPossible(
 }
 
 function isScheduleOf(found: BackupScheduleResource, { name, app }: VolumeResource): boolean {
-  // Agents before 0.2.0 name the volume only in this text.
-  if (found.volume === undefined) return found.subject === `volume ${name} of ${app.name}`;
   return found.volume === name && found.app?.id === app.id;
 }
 

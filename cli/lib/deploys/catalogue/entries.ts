@@ -67,7 +67,7 @@ export type EntrySettings = Consent & {
 /** The service that users open. Its app has the project's name. */
 export const MAIN_SERVICE = 'app';
 /** Plans an entry as a new installation with consent. */
-export const AS_INSTALLED: Consent = { isLegacy: false, allows: () => true };
+export const AS_INSTALLED: Consent = { allows: () => true };
 /** Dynos are admitted, because such programs call each other. */
 export const AT_HOME = 'home,dynos';
 export const CATALOGUE_FOLDER = join(import.meta.dirname, '../../../../services/catalogue');
@@ -166,12 +166,7 @@ export function planEntry(entry: CatalogueEntry, settings: EntrySettings = {}): 
       variables,
       unset: new Set(),
     }),
-    // Older agents and projects cannot have privileges, and `--allow all` must still install the entry there.
-    {
-      ...consent,
-      allows: (wish) =>
-        consent.allows?.(wish) === true && (consent.isLegacy === false || !optional.includes(wish.kind)),
-    },
+    consent,
   );
   const services = plan.services
     .map((service) => (mirror ? fromMirror(service, mirror) : service))

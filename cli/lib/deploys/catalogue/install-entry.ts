@@ -38,7 +38,7 @@ export async function installEntry(
   const { plan, changes, app } = compared;
   await keepRun(context, compared, () => applyChanges(context, changes));
   const apps = changes.map(({ service }) => service.app);
-  await protectApps(context, apps, { backsUp, liveCopies, caches: entry.caches, isLegacy: plan.isLegacy });
+  await protectApps(context, apps, { backsUp, liveCopies, caches: entry.caches });
   const statuses = await projectStatus(context.api, project);
   if (screen.isJson) return statuses;
   printStatus(screen, statuses);
@@ -47,7 +47,7 @@ export async function installEntry(
     screen.line(
       'It redirects HTTP to HTTPS. If a device warns, install the local root on it. See: kith certs:cluster',
     );
-  if (!plan.isLegacy && (await allowedNetworks(context, app)) === AT_HOME)
+  if ((await allowedNetworks(context, app)) === AT_HOME)
     screen.lines(await openingSteps(context, app, options.url));
   if (entry.password !== null)
     screen.line(`To see the password: kith config:get ${entry.password} -a ${app}`);

@@ -156,7 +156,7 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
   const all: ServiceChanges[] = [];
   for (const each of changes) {
     const { service } = each;
-    const isFirst = isNew && !plan.isLegacy && apps.some((other) => other.app === service.app);
+    const isFirst = isNew && apps.some((other) => other.app === service.app);
     const early = [
       ...each.early,
       ...(isFirst ? await firstChanges(context, entry, service, answers) : []),
@@ -263,11 +263,7 @@ async function domainChanges(
 }
 
 /** An entry asks only for what it needs. Without its folder, for example, a library would look empty. */
-function mustBeComplete(entry: CatalogueEntry, { isLegacy, wishes, granted }: Plan): void {
-  if (isLegacy && (entry.private || wishes.length > 0))
-    throw new CliError(`Cannot set up ${entry.name} with an older agent or project. Nothing was changed`, {
-      hint: 'Upgrade Kith on every host. If a project already has this name, choose another with --name',
-    });
+function mustBeComplete(entry: CatalogueEntry, { wishes, granted }: Plan): void {
   if (granted.length === wishes.length) return;
   throw new CliError(`${entry.name} cannot work without an admin's consent. Nothing was changed`, {
     hint: `As an admin, add --allow ${[...new Set(wishes.map(({ kind }) => kind))].join(',')}`,

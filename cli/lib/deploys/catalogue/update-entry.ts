@@ -4,8 +4,7 @@ import { stepsOf } from '../compose/apply/compare.ts';
 import { mustFindProjectApps } from '../compose/apply/project-apps.ts';
 import { keepRun } from '../compose/kept/keep-run.ts';
 import type { Context } from '../../line/context.ts';
-import { shellQuote } from '../../print/quote.ts';
-import { backUpByHand, guardUpdate, type UpdateOutcome } from '../updates/guard-update.ts';
+import { guardUpdate, type UpdateOutcome } from '../updates/guard-update.ts';
 import type { CatalogueEntry } from './entries.ts';
 import { compareEntry, type Compared, type EntryChoices } from './installation.ts';
 
@@ -18,20 +17,12 @@ export async function updateEntry(
   entry: CatalogueEntry,
   options: Options,
 ): Promise<{ readonly compared: Compared; readonly result: UpdateOutcome }> {
-  const { project, backsUp, owners = [] } = options;
+  const { project, backsUp } = options;
   const apps = (await mustFindProjectApps(context.api, project)).map(({ app }) => app);
   const compared = await compareEntry(context, entry, { ...options, pulls: true });
   const { changes } = compared;
-  const accepted = owners.map((owner) => ` --owner ${shellQuote(owner)}`).join('');
-  const byHand = {
-    caches: entry.caches,
-    // Otherwise the old program would run on the new data, and write between the restores.
-    stop: [`kith compose:down -p ${project}`],
-    start: [`kith catalogue:install ${entry.name} --name ${project} --no-backup --no-replicate${accepted}`],
-  };
   const app = apps.includes(compared.app) ? compared.app : (apps[0] ?? project);
-  const guarded = { app, backsUp, backUpByHand: () => backUpByHand(context, apps, byHand) };
-  const result = await guardUpdate(context, guarded, async ({ backUp, isRepeat }) => {
+  const result = await guardUpdate(context, { app, backsUp }, async ({ backUp, isRepeat }) => {
     const hasChanges = changes.flatMap(stepsOf).length > 0;
     if (hasChanges) await backUp();
     // A run that watches nothing must not record a failed revision as succeeded.

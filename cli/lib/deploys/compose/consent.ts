@@ -13,7 +13,7 @@ export const CONSENT_FLAGS = {
   allow: { kind: 'list', value: 'KINDS', summary: `grant without asking: ${KINDS.join(', ')} or all` },
 } as const satisfies FlagSpecs;
 
-export type Consent = Pick<PlanOptions, 'isLegacy' | 'knowsExtraHosts' | 'allows'>;
+export type Consent = Pick<PlanOptions, 'deployed' | 'allows'>;
 
 export type ConsentOptions = {
   /** What is granted without a question. */
@@ -51,9 +51,8 @@ export async function planWithConsent(
     throw error;
   });
   if (earlier === null) return planWith({});
-  const { isLegacy, knowsExtraHosts, isGranted, isDeclined } = earlier;
-  const planAllowing = (allows: (wish: Wish) => boolean): Plan =>
-    planWith({ isLegacy, knowsExtraHosts, allows });
+  const { deployed, isGranted, isDeclined } = earlier;
+  const planAllowing = (allows: (wish: Wish) => boolean): Plan => planWith({ deployed, allows });
   const isNew = (wish: Wish): boolean => !isGranted(wish);
   const isRemote = world.remoteUser !== undefined;
   const isAttended = world.stdin.isTTY === true && world.stderr.isTTY === true && !screen.isJson;
@@ -71,7 +70,7 @@ export async function planWithConsent(
     const keys = new Set(declined.map(({ key }) => key));
     return { ...planAllowing((wish) => allows(wish) && !keys.has(wish.key)), declined };
   };
-  // Before format 13 the same file did not ask for this, so a member's script with --allow must not fail on it.
+  // A mere mention of the host asks for this, so a member's --allow must not fail on it.
   const mayOpenHost = kinds.includes('network') && (await isAdmin(context));
   const isAllowed = (wish: Wish): boolean =>
     (wish.privilege?.kind === 'host_ports' ? mayOpenHost : kinds.includes(wish.kind)) || isGranted(wish);
@@ -81,10 +80,12 @@ export async function planWithConsent(
   printWishes(context, 'Allowed by --allow:', plan.granted.filter(isNew));
   const open = plan.wishes.filter((wish) => isNew(wish) && !kinds.includes(wish.kind));
   // A remote user has no --allow with which to take back an earlier no.
-  if (isLegacy || open.every((wish) => !isRemote && isDeclined(wish))) return plan;
+  if (open.every((wish) => !isRemote && isDeclined(wish))) return plan;
   if (!isRemote && (!mayAsk || kinds.length > 0 || !(await isAdmin(context)))) {
     const wanted = KINDS.filter((kind) => kinds.includes(kind) || open.some((wish) => wish.kind === kind));
     printWishes(context, `Not granted. An admin can add --allow ${wanted.join(',')}:`, open);
+    if (!screen.isJson && open.some(({ mayBeVolume }) => mayBeVolume))
+      screen.note('A path that gets a volume instead keeps it, until x-kith.folders names the path.');
     return plan;
   }
   const full = planAllowing(() => true);
@@ -144,14 +145,11 @@ function askForConsent(
   return askYesOrNo(world, `Allow all of this? Otherwise ${otherwise}.`);
 }
 
-function planAgain(
-  { isLegacy, knowsExtraHosts, granted, declined = [] }: Plan,
-  planWith: (consent: Consent) => Plan,
-): Plan {
+function planAgain({ deployed, granted, declined = [] }: Plan, planWith: (consent: Consent) => Plan): Plan {
   const idOf = ({ service, key }: Wish): string => JSON.stringify([service, key]);
   const ids = new Set(granted.map(idOf));
   const allows = (wish: Wish): boolean => ids.has(idOf(wish));
-  return { ...planWith({ isLegacy, knowsExtraHosts, allows }), declined };
+  return { ...planWith({ deployed, allows }), declined };
 }
 
 export function parseKinds(texts: readonly string[]): readonly Wish['kind'][] {
@@ -205,7 +203,7 @@ function cautionsFor(wishes: readonly Wish[]): readonly string[] {
     );
   if (wishes.some(({ privilege }) => privilege?.kind === 'device'))
     cautions.push(
-      'Kith treats disks, raw USB and unknown devices as root, which controls the whole cluster. Unless the safeguard strict-root is on, everyone who can change the app gets that access.',
+      'Kith treats disks, raw USB and unknown devices as root, which controls the whole cluster. Only admins can change an app with such a device.',
     );
   if (wishes.some(({ equalsRoot, privilege }) => equalsRoot && privilege?.kind !== 'device'))
     cautions.push(

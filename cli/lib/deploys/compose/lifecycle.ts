@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { VolumeShareResource } from '../../../../src/api/data/volume-share.ts';
 import { startApp, stopOrStart } from '../../../../src/api/dynos/stop-start.ts';
 import type { Client } from '../../api/client.ts';
-import { readShares, sharesPath } from '../../data/volumes.ts';
+import { readShares } from '../../data/volumes.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { COMPLETED_VAR } from '../../../../src/lib/settings/compose-marker.ts';
@@ -10,7 +10,6 @@ import { mustFindProjectApps } from './apply/project-apps.ts';
 import { printWarnings } from '../../print/print-warnings.ts';
 import { stopApp, waitUntilSteady } from './apply/wait.ts';
 import { offerRestore } from '../../data/app-trash.ts';
-import { orAbsent } from '../../api/or-absent.ts';
 
 const DEPENDENCY_MS = 120_000;
 
@@ -59,7 +58,8 @@ export async function startProject(context: Context, name: string): Promise<void
 
 export async function destroyProject(context: Context, name: string): Promise<void> {
   const apps = await dependentsFirst(context.api, name);
-  await destroyApps(context, name, apps, await sharesAmong(context.api, apps));
+  await mustNotShareOutside(context.api, apps);
+  await destroyApps(context, name, apps);
 }
 
 export async function stopApps(context: Context, apps: readonly string[], mayReturn = true): Promise<void> {
@@ -71,20 +71,12 @@ export async function stopApps(context: Context, apps: readonly string[], mayRet
 }
 
 /** They go to the trash in one step, so an interruption leaves the project whole. */
-export async function destroyApps(
-  context: Context,
-  project: string,
-  apps: readonly string[],
-  shares: readonly VolumeShareResource[],
-): Promise<void> {
+export async function destroyApps(context: Context, project: string, apps: readonly string[]): Promise<void> {
   const { api, screen } = context;
   await stopApps(context, apps, false);
-  const trashed = await orAbsent(api.post('/kith/trash/apps', { project, apps: [...apps] }));
-  // An older agent destroys one app at a time, and only if it shares nothing.
-  if (trashed === null) for (const { app, id } of shares) await api.delete(sharesPath(app.name, id));
-  for (const app of apps)
-    await screen.progress(`Destroying ${screen.app(app)}`, async () => trashed ?? api.delete(`/apps/${app}`));
-  for (const { id } of trashed ?? []) await offerRestore(context, id);
+  const trashed = await api.post('/kith/trash/apps', { project, apps: [...apps] });
+  for (const app of apps) await screen.progress(`Destroying ${screen.app(app)}`, async () => trashed);
+  for (const { id } of trashed) await offerRestore(context, id);
 }
 
 async function dependentsFirst(api: Client, name: string): Promise<readonly string[]> {
@@ -103,15 +95,12 @@ async function waitBriefly({ api, world }: Context, apps: readonly string[]): Pr
 }
 
 /** @throws CliError if an app that stays mounts a volume of these apps */
-export async function sharesAmong(
-  api: Client,
-  apps: readonly string[],
-): Promise<readonly VolumeShareResource[]> {
+export async function mustNotShareOutside(api: Client, apps: readonly string[]): Promise<void> {
   const shares: VolumeShareResource[] = [];
   for (const app of apps)
     shares.push(...(await readShares(api, app)).filter((share) => share.app.name !== app));
   const outside = shares.find(({ app }) => !apps.includes(app.name));
-  if (outside === undefined) return shares;
+  if (outside === undefined) return;
   const { app, volume, type, path } = outside;
   throw new CliError(
     `"${app.name}" uses the volume "${volume?.name}" of "${volume?.app.name}". Nothing was changed`,

@@ -2,7 +2,6 @@ import type { UpdateInfoResource, VersionChange } from '../../../../src/api/upda
 import { distinctVersions } from '../../../../src/ledger/images/image-version.ts';
 import { hasErrors } from '../../../../src/ledger/outcomes/has-errors.ts';
 import { orAbsent } from '../../api/or-absent.ts';
-import { backUpNow } from '../catalogue/backups.ts';
 import { restartFailed } from '../compose/apply/restart-failed.ts';
 import { waitUntilSteady } from '../compose/apply/wait.ts';
 import { CliError } from '../../line/cli-error.ts';
@@ -31,20 +30,17 @@ type Guarded = {
   /** Any app of the project. */
   readonly app: string;
   readonly backsUp: boolean;
-  /** Replaces the restore point while a host runs an older agent. */
-  readonly backUpByHand?: () => Promise<void>;
 };
 
 /** Runs an update between a restore point and the record of its outcome. */
 export async function guardUpdate(
   context: Context,
-  guarded: Guarded,
+  { app, backsUp }: Guarded,
   update: (guard: Guard) => Promise<unknown>,
 ): Promise<UpdateOutcome> {
-  const { app, backsUp } = guarded;
-  const info = await orAbsent(whenIdle(context, app));
-  const earlier = info?.points.find(({ id }) => id === info.unfinished);
-  if (earlier?.reason === 'return' && info?.job?.stage === 'broken')
+  const info = await whenIdle(context, app);
+  const earlier = info.points.find(({ id }) => id === info.unfinished);
+  if (earlier?.reason === 'return' && info.job?.stage === 'broken')
     throw new CliError(`Nothing was updated, because only a part of the data of "${info.name}" is restored`, {
       hint: `First run \`kith rollback --with-data -a ${app}\``,
     });
@@ -52,12 +48,11 @@ export async function guardUpdate(
   const isRepeat = run.point !== null;
   context.screen.hasWayBack = isRepeat;
   const backUp = async (): Promise<void> => {
-    if (backsUp && info?.keeps_points === true) {
+    if (backsUp) {
       run.point = (await savePoint(context, app, 'update')).unfinished;
       context.screen.hasWayBack = true;
       context.screen.note(`To undo this update: kith rollback ${run.point} -a ${app}`);
-    } else if (backsUp)
-      await (guarded.backUpByHand?.() ?? backUpByHand(context, info?.apps.map(({ name }) => name) ?? [app]));
+    }
     run.hasBegun = true;
   };
   try {
@@ -71,7 +66,7 @@ export async function guardUpdate(
     throw cause;
   }
   if (!run.hasBegun && !isRepeat) return { outcome: 'unchanged', restore_point: null };
-  const effects = info === null ? {} : await effectsOf(context, info);
+  const effects = await effectsOf(context, info);
   await settle(context, app, run.point, effects.errors === undefined ? 'succeeded' : 'failed');
   for (const each of effects.versions ?? [])
     context.screen.note(`${context.screen.app(each.app)}: from ${each.from} to ${each.to}`);
@@ -120,25 +115,4 @@ export async function watchApps(context: Context, { apps }: UpdateInfoResource):
     context,
     apps.map(({ name }) => ({ app: name, mayEnd: false })),
   );
-}
-
-/** Prints the commands first, so that the user has them if the update fails or is interrupted. */
-export async function backUpByHand(
-  context: Context,
-  apps: readonly string[],
-  {
-    caches = [],
-    stop = [],
-    start = [],
-  }: Partial<Record<'caches' | 'stop' | 'start', readonly string[]>> = {},
-): Promise<void> {
-  const { api, screen } = context;
-  screen.warn('A host runs an older agent, so only the volumes are backed up, one after the other');
-  const restores = await backUpNow(context, apps, caches);
-  const rollbacks: string[] = [];
-  for (const app of apps)
-    for (const { label } of await newestReleases(api, `/apps/${app}`, 1))
-      rollbacks.push(`kith rollback ${label} -a ${app}`);
-  screen.note('To undo this update:');
-  for (const command of [...stop, ...rollbacks, ...restores, ...start]) screen.note(`    ${command}`);
 }

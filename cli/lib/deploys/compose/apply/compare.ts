@@ -11,7 +11,7 @@ import { withHostFolders } from './folder-changes.ts';
 import { readLiveApp, type LiveApp } from './live-app.ts';
 import { COMPLETED_VAR } from '../../../../../src/lib/settings/compose-marker.ts';
 import { newMarker, type Marker } from './marker.ts';
-import { editionOf, privilegeChanges, sidecarChanges } from './privilege-changes.ts';
+import { privilegeChanges, sidecarChanges } from './privilege-changes.ts';
 import { nameChanges } from './name-changes.ts';
 import { createOwnApp, findOwnApp, projectApps } from './project-apps.ts';
 import { mustOwnProject } from './project-owner.ts';
@@ -50,7 +50,7 @@ export async function comparePlan(
     });
   }
   const markerFor = ({ service, type }: ServicePlan): Marker =>
-    newMarker({ project: plan.project, service, type, catalogue: options.catalogue, ...editionOf(plan) });
+    newMarker({ project: plan.project, service, type, catalogue: options.catalogue });
   const services: ServicePlan[] = [];
   const found = [...apps];
   for (const planned of plan.services) {

@@ -3,16 +3,14 @@ import type { Privilege } from '../../../../../src/ledger/containers/privileges.
 import type { Client } from '../../../api/client.ts';
 import { holdsFolder } from './folder-consent.ts';
 import type { FolderResource } from '../../../../../src/api/data/folder.ts';
-import { findOlderPeer } from '../../../dynos/privilege-settings.ts';
-import type { Wish } from '../plan/plan-types.ts';
+import type { Deployed, DeployedService, Wish } from '../plan/plan-types.ts';
 import type { Marker } from './marker.ts';
 import { projectApps } from './project-apps.ts';
 import { overlaps } from '../../../../../src/ledger/published-ports/port-range.ts';
-import { FORMAT_WITH_EXTRA_HOSTS, FORMAT_WITH_STRICT_ROOT } from '../../../../../src/ledger/format.ts';
+import { readDeployed } from './read-deployed.ts';
 
 export type EarlierConsent = {
-  readonly isLegacy: boolean;
-  readonly knowsExtraHosts: boolean;
+  readonly deployed: Deployed;
   readonly isGranted: (wish: Wish) => boolean;
   readonly isDeclined: (wish: Wish) => boolean;
 };
@@ -27,9 +25,12 @@ type Held = {
 export async function readEarlierConsent(api: Client, project: string): Promise<EarlierConsent> {
   const apps = await projectApps(api, project);
   const byService = new Map<string, Held>();
-  for (const { app, marker } of apps) {
+  const deployed = new Map<string, DeployedService>();
+  for (const found of apps) {
+    const { app, marker } = found;
     const containers = await api.get(`/kith/apps/${app}/containers`);
     const formation = await api.get(`/apps/${app}/formation`);
+    deployed.set(marker.service, await readDeployed(api, found, containers));
     byService.set(marker.service, {
       marker,
       privileges: containers.flatMap(({ privileges = [] }) => privileges),
@@ -45,28 +46,11 @@ export async function readEarlierConsent(api: Client, project: string): Promise<
     .values()
     .some(({ privileges }) => privileges.some(({ kind }) => kind === 'folder'));
   const folders = hasFolders ? await api.get('/kith/folders') : [];
-  // A project keeps its defaults if an older agent joins later.
-  const isLegacy =
-    apps.length === 0
-      ? (await findOlderPeer(api)) !== undefined
-      : apps.every(({ marker }) => marker.edition === undefined);
-  const isOlder = isLegacy || apps.some(({ marker }) => (marker.edition ?? 0) < FORMAT_WITH_STRICT_ROOT);
-  // Scripts of older projects have no --allow for their devices.
-  const getsAllDevices = isOlder && (await api.get('/kith/cluster')).safeguards?.['strict-root'] !== true;
   return {
-    isLegacy,
-    knowsExtraHosts:
-      byService.values().some(usesExtraHosts) ||
-      (await findOlderPeer(api, FORMAT_WITH_EXTRA_HOSTS)) === undefined,
-    isGranted: (wish) =>
-      (getsAllDevices && wish.privilege?.kind === 'device') ||
-      (!isWithdrawn(wish) && isGranted(wish, byService.get(wish.service), folders)),
+    deployed,
+    isGranted: (wish) => !isWithdrawn(wish) && isGranted(wish, byService.get(wish.service), folders),
     isDeclined: ({ service, key }) => byService.get(service)?.marker.declined?.includes(key) === true,
   };
-}
-
-function usesExtraHosts({ marker, privileges }: Held): boolean {
-  return marker.settings.includes('extra_hosts') || hasPrivilege(privileges, { kind: 'host_ports' });
 }
 
 /** The marker alone proves little: anyone who deploys can edit it, and an admin may have revoked a privilege since. */

@@ -6,6 +6,9 @@ import { MARKER_VAR } from '../../../../../src/lib/settings/compose-marker.ts';
 /** Names the volume whose first files are being copied. No other existing volume is filled. */
 export const COPYING_VAR = 'KITH_COMPOSE_COPYING';
 
+/** The format of the last change to a new project's defaults. */
+const EDITION = 14;
+
 const names = z.array(z.string()).default([]);
 const installation = z.object({
   entry: z.string(),
@@ -29,7 +32,7 @@ const marker = z.object({
   service: z.string(),
   type: z.enum(['web', 'worker']),
   catalogue: installation.optional(),
-  /** The format whose defaults the project has. Absent before format 10. */
+  /** Absent in a service that was created before format 10. It never changes. */
   edition: z.number().optional(),
   /** The keys of wishes. */
   granted: z.array(z.string()).optional(),
@@ -69,7 +72,7 @@ export type VolumeRecord = z.output<typeof volumeRecord>;
 export type Installation = z.output<typeof installation>;
 
 export function newMarker(fields: z.input<typeof marker>): Marker {
-  return marker.parse(fields);
+  return marker.parse({ edition: EDITION, ...fields });
 }
 
 export function markerOf(config: ConfigVars): Marker | null {

@@ -10,15 +10,14 @@ export async function nameChanges(comparison: Comparison): Promise<readonly Chan
   const before = live?.services.map((each) => ({ type: each.type, names: each.names, ports: each.ports }));
   const joined = (live?.networks ?? []).map(({ name }) => name);
   const byHand = joined.filter((name) => marker.networks?.includes(name) !== true);
-  const networks = service.networks && [...new Set([...service.networks, ...byHand])].sort();
+  const networks = [...new Set([...service.networks, ...byHand])].sort();
   const isNew = live?.group !== marker.project;
-  const isSame = isDeepStrictEqual([before, joined], [services, networks ?? joined]);
-  const shared = (networks ?? []).filter((name) => !name.startsWith(`${marker.project}_`));
+  const isSame = isDeepStrictEqual([before, joined], [services, networks]);
+  const shared = networks.filter((name) => !name.startsWith(`${marker.project}_`));
   const who = ['the project', ...shared.map((name) => `the network ${name}`)].join(' and ');
-  const where = networks !== undefined || ports.length === 0 ? '' : ` at port ${ports.join(', ')}`;
   // A later `names:set --closed` stays in effect.
-  const open = isNew && networks !== undefined ? true : undefined;
-  return changeIf(isNew || !isSame, `let ${who} reach it as ${names.join(', ')}${where}`, async () => {
+  const open = isNew ? true : undefined;
+  return changeIf(isNew || !isSame, `let ${who} reach it as ${names.join(', ')}`, async () => {
     const body = { group: marker.project, services, open, networks };
     const after = await context.api.put(`/kith${path}/service-names`, body);
     if (shared.length > 0) await warnOfNamesakes(context, after);

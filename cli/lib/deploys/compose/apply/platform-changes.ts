@@ -1,5 +1,4 @@
 import { ONE_ARCHITECTURE } from '../../../../../src/lib/settings/one-architecture.ts';
-import { orAbsent } from '../../../api/or-absent.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 
 /** A service that names its platform gets no variant for another architecture. */
@@ -8,8 +7,7 @@ export async function platformChanges(comparison: Comparison): Promise<readonly 
   if (service.hasPlatform !== true) return [];
   const live = await readLive(comparison, `${comparison.path}/features`);
   const isOff = live?.some(({ name, enabled }) => name === ONE_ARCHITECTURE && !enabled) ?? true;
-  // An older agent lacks the feature.
   return changeIf(isOff, 'keep it on one architecture', () =>
-    orAbsent(context.api.patch(`${path}/features/${ONE_ARCHITECTURE}`, { enabled: true })),
+    context.api.patch(`${path}/features/${ONE_ARCHITECTURE}`, { enabled: true }),
   );
 }

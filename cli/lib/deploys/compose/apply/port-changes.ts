@@ -28,18 +28,18 @@ export type PortChanges = {
 /** A host reports a missing network helper for every port. Each run shows it once. */
 const shownProblems = new WeakMap<Comparison['context']['screen'], Set<string>>();
 
-/** The steps to a service's published ports and routing rules. A legacy plan has no rules, and leaves them all alone. */
+/** The steps to a service's published ports and routing rules. */
 export async function portChanges(comparison: Comparison): Promise<PortChanges> {
-  const { service, marker, plan } = comparison;
+  const { service, marker } = comparison;
   const { early, late } = await publishChanges(comparison);
-  const rules = plan.isLegacy ? {} : await changedRules(comparison);
+  const rules = await changedRules(comparison);
   const text = Object.entries(rules).map(([key, value]) =>
     value === null ? `remove ${key}` : `${key}=${value}`,
   );
   const { api, screen } = comparison.context;
   const setRules = async (): Promise<void> =>
     printWarnings(screen, await api.patch(`/kith${comparison.path}/routing`, { rules }));
-  const hasRules = !plan.isLegacy && (marker.rules !== undefined || Object.keys(service.rules).length > 0);
+  const hasRules = marker.rules !== undefined || Object.keys(service.rules).length > 0;
   const hasPorts = marker.published !== undefined || service.published.length > 0;
   const allows = service.published.flatMap((port) =>
     port.allow === undefined ? [] : [[rangeKey(port), port.allow] as const],

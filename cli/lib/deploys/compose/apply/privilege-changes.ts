@@ -4,14 +4,13 @@ import {
   privilegeKey,
 } from '../../../../../src/ledger/containers/privilege-rules.ts';
 import { privilegesOf, type Privilege } from '../../../../../src/ledger/containers/privileges.ts';
-import { FORMAT_WITH_STRICT_ROOT } from '../../../../../src/ledger/format.ts';
 import type { Client } from '../../../api/client.ts';
 import { orAbsent } from '../../../api/or-absent.ts';
 import { withAppNames } from '../../../dynos/network-setting.ts';
 import { showPrivilege } from '../../../dynos/privilege-settings.ts';
 import { mustKeepFolders } from './folder-consent.ts';
 import { fingerprint } from '../../../../../src/lib/settings/compose-marker.ts';
-import type { Plan, Wish } from '../plan/plan-types.ts';
+import type { Wish } from '../plan/plan-types.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 import type { Marker } from './marker.ts';
 import { printWarnings } from '../../../print/print-warnings.ts';
@@ -53,22 +52,18 @@ export async function sidecarChanges(comparison: Comparison): Promise<readonly C
   return changes.map((change) => ({ ...change, text: `make it a sidecar of ${privileges[0]?.app}` }));
 }
 
-export function editionOf({ isLegacy }: Plan): Pick<Marker, 'edition'> {
-  return isLegacy ? {} : { edition: FORMAT_WITH_STRICT_ROOT };
-}
-
-/** Records the answers. Empty lists are left out, so that the marker of an older project stays the same. */
+/** Records the answers. Empty lists are left out, because a changed marker restarts the service. */
 export function withConsent(marker: Marker, { plan, service }: Comparison): Marker {
   const keysOf = (wishes: readonly Wish[] = []): readonly string[] =>
     wishes.filter((wish) => wish.service === service.service).map(({ key }) => key);
   const granted = keysOf(plan.granted);
   const lists = {
-    // The pin records a device. A new key here would restart an older project.
+    // The pin records a device. A new key here would restart the service.
     granted: keysOf(plan.granted.filter(({ privilege }) => privilege?.kind !== 'device')),
     declined: [...(marker.declined ?? []), ...keysOf(plan.declined)].filter((key) => !granted.includes(key)),
     privileges: service.privileges.map(markOf),
   };
-  const next = { ...marker, ...(marker.edition === undefined && editionOf(plan)) };
+  const next = { ...marker };
   for (const name of ['granted', 'declined', 'privileges'] as const) {
     if (lists[name].length === 0) delete next[name];
     else next[name] = [...new Set(lists[name])].sort();

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 import { argsOf, isArg } from '../../../../../src/lib/settings/sealed-words.ts';
-import { FORMAT_WITH_SEALED_WORDS } from '../../../../../src/ledger/format.ts';
 import type { ServicePlan } from '../plan/plan-types.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 import { deployChanges } from './deploy-changes.ts';
@@ -36,14 +35,7 @@ export function oldArgChanges({ context, path, service, config }: Comparison): r
 }
 
 async function obstacleOf(comparison: Comparison): Promise<string | null> {
-  const { peers, isNew, options } = comparison;
-  const older = peers.filter(
-    ({ runtime, format }) => runtime === 'docker' && (format ?? 1) < FORMAT_WITH_SEALED_WORDS,
-  );
-  // A peer that reports no formats is older itself.
-  const [first] = peers.filter(({ self, format }) => self && format === undefined).concat(older);
-  if (first !== undefined)
-    return `To seal them, upgrade Kith on "${first.name}" and repeat the command with --pull. Then change the passwords`;
+  const { isNew, options } = comparison;
   if (isNew || options.pulls === true) return null;
   // The ledger keeps these values anyway, and a new command would pull the image's tag again.
   if (!(await hasSameWords(comparison))) return null;

@@ -76,7 +76,7 @@ type Found = Pick<Marker, 'depth' | 'sources' | 'published' | 'rules'>;
 export function configChanges(comparison: Comparison, found: Found): readonly Change[] {
   const { service } = comparison;
   const { [DISPOSABLE_VAR]: paths, ...config } = service.config;
-  // An older installation must not restart only to list its tmpfs paths.
+  // An installation must not restart only to list its tmpfs paths.
   const canWait =
     paths?.split(',').every((path) => service.tmpfs.includes(path)) === true &&
     allConfigChanges({ ...comparison, service: { ...service, config } }, found).length === 0;
@@ -97,7 +97,7 @@ function allConfigChanges(comparison: Comparison, found: Found): readonly Change
   ]);
   const { changingRules: _, ...next } = withConsent({ ...nextMarker(comparison), ...found }, comparison);
   const text = describePatch(patch);
-  // An older installation must not restart only to record its address.
+  // An installation must not restart only to record its address.
   const { urls: _urls, ...withoutUrls } = next;
   const needed = options.catalogue !== undefined && marker.urls === undefined ? withoutUrls : next;
   const undoneVars = Object.keys(patch)
@@ -141,7 +141,7 @@ function nextMarker({
     config: Object.fromEntries(Object.keys(config).map((key) => [key, recorded(key)])),
     settings: Object.keys(settings),
     files: Object.keys(files),
-    ...(service.networks && { networks: [...service.networks] }),
+    networks: [...service.networks],
     volumes: storage.mounts.map(({ home }) => home.name).sort(),
     shares: storage.shares.map(({ path }) => path).sort(),
     images:

@@ -35,16 +35,12 @@ export function bytesOf({ content, encoding }: ProjectFile): Buffer {
   return Buffer.from(content, encoding);
 }
 
-/** The access that all files had before format 10. */
-export function legacyAccess({ mode }: Pick<Access, 'mode'>): Access {
-  return { mode: (mode & 0o111) === 0 ? 0o444 : 0o555, uid: 0, gid: 0 };
-}
-
 function readDisk(path: string, native: string): ProjectFile {
   const bytes = readWhole(native, BYTES_MAX);
   if (process.platform === 'win32') return fromWindows(native, bytes, earlierFile(path));
   const found = statSync(native);
-  if (!found.isFile()) return fileOf(bytes, legacyAccess(found));
+  if (!found.isFile())
+    return fileOf(bytes, { mode: (found.mode & 0o111) === 0 ? 0o444 : 0o555, uid: 0, gid: 0 });
   const earlier = process.platform === 'darwin' ? earlierFile(path) : undefined;
   const mode = found.mode & 0o777;
   // A Mac's owner means nothing to a container, so one that works stays.

@@ -65,7 +65,7 @@ async function begin(context: Context, run: KeptRun): Promise<string | null> {
   return record(context, run, isSame ? latest.id : null, 'unfinished');
 }
 
-/** Adds a revision unless `id` names one. Returns null if the project has no app, or the agent is older. */
+/** Adds a revision unless `id` names one. Returns null if the project has no app. */
 async function record(
   { api, screen, world }: Context,
   { plan, source, base }: KeptRun,

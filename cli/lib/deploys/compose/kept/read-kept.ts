@@ -4,7 +4,7 @@ import { ApiError } from '../../../line/cli-error.ts';
 
 export type Kept = { readonly project: ProjectResource; readonly latest: ProjectSourceResource | null };
 
-/** Null for a new project, and with an older agent. The comparison explains missing rights. */
+/** Null for a new project. The comparison explains missing rights. */
 export async function readKept(api: Client, name: string): Promise<Kept | null> {
   const project = await orHidden(api.get(`/kith/projects/${name}`));
   if (project === null) return null;

@@ -27,10 +27,6 @@ const REASONS: readonly (readonly [RegExp, string])[] = [
     'Kith creates its own empty volume. Fill it with `kith volumes:restore NAME FILE -a APP`',
   ],
   [/^(volumes|secrets|configs)\.[^.]+$/, 'No service mounts it'],
-  [
-    /^networks\..*\.external$/,
-    'To share a network with other projects, run `kith names:set --network NAME -a APP`',
-  ],
   [/(^|\.)networks\./, "A project's services share one network, and can reach the internet"],
 ];
 

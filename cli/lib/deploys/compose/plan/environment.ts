@@ -27,16 +27,13 @@ export function planConfig(service: Field, planning: Planning): ConfigVars {
   for (const [key] of environment.entries()) vars.delete(key);
   for (const [key, value] of given) vars.set(key, value);
   for (const key of vars.keys()) {
-    const stored = planning.isLegacy ? key : storedName(key);
-    if (CONFIG_KEY_PATTERN.test(stored) && !key.startsWith('KITH_COMPOSE')) continue;
+    if (CONFIG_KEY_PATTERN.test(storedName(key)) && !key.startsWith('KITH_COMPOSE')) continue;
     vars.delete(key);
     // A mistyped `KEY:value` may hold a secret.
     const shown = key.replace(/[^\w.-].*/s, '…');
     planning.note(
       environment,
-      stored === storedName(key)
-        ? `"${shown}" is not set. Names have only letters, digits, dots, dashes and _, and KITH_COMPOSE is reserved`
-        : `"${shown}" is not set, because the project or an agent is older than such names. Set it with \`kith config:set KEY=value -a APP\``,
+      `"${shown}" is not set. Names have only letters, digits, dots, dashes and _, and KITH_COMPOSE is reserved`,
     );
   }
   return Object.fromEntries([...vars].map(([key, value]) => [storedName(key), value]));

@@ -19,7 +19,7 @@ const USUAL_GATEWAY = /:172\.17\.0\.1$/;
 /** Adds `extra_hosts`, and asks to open the host if the service has a name for it. */
 export function withExtraHosts(plan: Planned, service: Field, planning: Planning): Planned {
   const { tag } = networkModeOf({ ...plan, isOffline: plan.settings.offline === true });
-  if (planning.isLegacy || !planning.knowsExtraHosts || tag === 'sidecar') return plan;
+  if (tag === 'sidecar') return plan;
   const field = service.get('extra_hosts');
   const entries = readEntries(field, planning);
   const named =

@@ -7,6 +7,7 @@ import { Field } from '../file/field.ts';
 import { ABSOLUTE } from '../file/long-syntax.ts';
 import type { Planning } from './plan-types.ts';
 import { statLocal } from '../file/confinement.ts';
+import { folderKey } from './folder-key.ts';
 
 /** Files that a laptop may lack, so that only their names tell them from folders. */
 const KNOWN_FILE = /^\/etc\/(?:localtime|timezone)$/;
@@ -24,7 +25,7 @@ export function planFolders(
     .get('volumes')
     .items()
     .flatMap((item) => {
-      const name = wantedFolder(item, field, planning);
+      const name = wantedFolder(item, field, (copy) => !keepsVolume(service, copy, planning));
       if (name === null) return [];
       const path = item.get('target').mustText();
       const readonly = item.get('read_only').flag() === true;
@@ -41,19 +42,34 @@ export function planFolders(
 }
 
 /** Advice to append to a note: how to use a host folder instead of a volume. Empty if that is impossible. */
-export function folderAdvice(item: Field, service: Field, planning: Planning): string {
-  if (wantedFolder(item, service, planning) !== null)
-    return ". To use the host's folder, add --allow folders once a host has it";
-  if (choiceOf(item, service) === false || !isUsable(item.get('source').mustText(), item)) return '';
+export function folderAdvice(item: Field, service: Field): string {
+  const choice = choiceOf(item, service);
+  if (choice !== null)
+    return wantedFolder(item, service, () => false) === null
+      ? ''
+      : ". To use the host's folder, add --allow folders once a host has it";
+  if (!isUsable(item.get('source').mustText(), item)) return '';
   return `. To use the host's folder, set x-kith.folders to {${item.get('target').mustText()}: true}`;
 }
 
-function wantedFolder(original: Field, service: Field, { isLegacy }: Planning): string | null {
+/** A path that has a volume keeps it, because a host folder would hide its files. Another service's counts too. */
+function keepsVolume(service: string, item: Field, { project, deployed }: Planning): boolean {
+  const [own, path] = [deployed.get(service), item.get('target').mustText()];
+  if (own?.folderPaths.includes(path) === true) return false;
+  if (own?.volumePaths.includes(path) === true) return true;
+  const { key } = folderKey(project, item.get('source').mustText());
+  return deployed
+    .values()
+    .some(({ volumeKeys }) => volumeKeys.some((each) => `${key}/`.startsWith(`${each}/`)));
+}
+
+/** @param mayChange whether an absolute path becomes a host folder if `x-kith.folders` does not name it */
+function wantedFolder(original: Field, service: Field, mayChange: (item: Field) => boolean): string | null {
   // The copy leaves the keys unread.
   const item = new Field(original.value, original.at);
   const path = item.get('target').mustText();
   if (!isPlainPath(path) || isReservedPath(path, 'image')) return null;
-  const choice = choiceOf(item, service) ?? (!isLegacy && item.get(ABSOLUTE).flag() === true);
+  const choice = choiceOf(item, service) ?? (item.get(ABSOLUTE).flag() === true && mayChange(item));
   if (typeof choice === 'string') return choice.startsWith('/') ? resolve(choice) : choice;
   if (!choice || item.get('type').text() !== 'bind') return null;
   const source = item.get('source').mustText();

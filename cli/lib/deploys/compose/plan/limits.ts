@@ -10,8 +10,8 @@ import type { Field } from '../file/field.ts';
 import type { Planning } from './plan-types.ts';
 
 /** The container settings for a service's limits. Empty if the service has a dyno size instead. */
-export function planLimits(service: Field, { isLegacy, note }: Planning): LimitFields {
-  if (isLegacy || service.get('x-kith').get('size').value !== null) return {};
+export function planLimits(service: Field, { note }: Planning): LimitFields {
+  if (service.get('x-kith').get('size').value !== null) return {};
   const resources = service.get('deploy').get('resources');
   const [limits, reservations] = [resources.get('limits'), resources.get('reservations')];
   const memory = (...fields: Field[]): number | null =>

@@ -1,8 +1,8 @@
-import { join, relative } from 'node:path/posix';
+import { join } from 'node:path/posix';
 import type { ContainerFiles } from '../../../../../src/api/dynos/container.ts';
 import { privilegeKey } from '../../../../../src/ledger/containers/privilege-rules.ts';
 import { isSystemPath } from '../../../../../src/ledger/containers/system-paths.ts';
-import { isPlainPath, isReservedPath, isWithin } from '../../../../../src/lib/limits/mount-paths.ts';
+import { isPlainPath, isReservedPath } from '../../../../../src/lib/limits/mount-paths.ts';
 import {
   FILE_BYTES_MAX,
   FILES_BYTES_MAX,
@@ -14,7 +14,7 @@ import { folderAdvice } from './host-folders.ts';
 import { privilegesOf } from '../../../../../src/ledger/containers/privileges.ts';
 import { variablesOf } from '../file/load-files.ts';
 import { ABSOLUTE } from '../file/long-syntax.ts';
-import { bytesOf, legacyAccess, readLocal } from '../file/read-local.ts';
+import { bytesOf, readLocal } from '../file/read-local.ts';
 import { shortName } from '../../../../../src/lib/names/short-name.ts';
 import { volumeNameAt } from '../../../../../src/lib/limits/declared-paths.ts';
 import type { Planning, ServicePlan, VolumePlan } from './plan-types.ts';
@@ -22,6 +22,7 @@ import { systemPathOf } from './privileges.ts';
 import { isConfined, statLocal, type LocalStats } from '../file/confinement.ts';
 import { readVariable } from '../file/reading.ts';
 import { shownPath } from '../../../portable-path.ts';
+import { folderKey } from './folder-key.ts';
 
 type MountedFile = ContainerFiles[string];
 
@@ -64,7 +65,7 @@ export function planMounts(
       } else {
         volumes.set(path, mount);
         if (item.get('type').text() !== 'bind') continue;
-        const advice = folderAdvice(item, service, planning);
+        const advice = folderAdvice(item, service);
         planning.note(item, copyText(mount) + advice, { tag: 'copied', ...(advice !== '' && { path }) });
       }
     }
@@ -127,18 +128,12 @@ function bound(item: Field, path: string, planning: Planning): VolumePlan | Moun
   if (found !== undefined && !found.isDirectory()) return unreachable;
   if (found === undefined && /^\/etc\/(?:localtime|timezone)$/.test(source))
     return `${isConfined() ? 'the project' : 'this computer'} lacks the file. Set TZ instead`;
-  // The name must survive a move of the project, and a run by another user.
-  const home = project.variables.get('HOME') ?? project.dir;
-  const bases = [
-    [project.dir, './'],
-    [home, '~/'],
-  ] as const;
-  const [base, start] = bases.find(([folder]) => isWithin(folder, source)) ?? ['/', '/'];
+  const { key, rest } = folderKey(project, source);
   return {
-    name: shortName(`dir/${relative(base, source)}`),
+    name: shortName(`dir/${rest}`),
     path,
     source,
-    key: start + relative(base, source),
+    key,
     seed: found === undefined ? null : source,
     isReadOnly: item.get('read_only').flag() === true,
   };
@@ -148,7 +143,7 @@ function boundFile(
   item: Field,
   source: string,
   { size }: LocalStats,
-  { note, block, isLegacy }: Planning,
+  { note, block }: Planning,
 ): MountedFile {
   const isTooLarge = size > FILE_BYTES_MAX;
   if (isTooLarge)
@@ -166,10 +161,10 @@ function boundFile(
         tag: 'copied',
       },
     );
-  return isTooLarge ? { content: '', mode: 0o444, uid: 0, gid: 0 } : localFile(source, isLegacy);
+  return isTooLarge ? { content: '', mode: 0o444, uid: 0, gid: 0 } : localFile(source);
 }
 
-function grantedFile(item: Field, definition: Field, { project, isLegacy }: Planning): MountedFile | string {
+function grantedFile(item: Field, definition: Field, { project }: Planning): MountedFile | string {
   const file = definition.get('file').text();
   const variable = definition.get('environment').text();
   const text =
@@ -186,7 +181,7 @@ function grantedFile(item: Field, definition: Field, { project, isLegacy }: Plan
   };
   if (file === null) return { content: Buffer.from(text ?? '').toString('base64'), ...access };
   // Compose mounts such a file as it is, and ignores the mode and owner that the service asks for.
-  return localFile(file, isLegacy);
+  return localFile(file);
 }
 
 /** YAML's numbers are decimal unless they start with 0, but Compose reads a quoted mode as octal. */
@@ -197,9 +192,9 @@ function modeOf(field: Field): number {
   throw field.invalid(`expected a mode such as 0440, got "${text}"`);
 }
 
-function localFile(path: string, isLegacy: boolean): MountedFile {
+function localFile(path: string): MountedFile {
   const file = readLocal(path);
-  const { mode, uid, gid } = isLegacy ? legacyAccess(file) : file;
+  const { mode, uid, gid } = file;
   return { content: bytesOf(file).toString('base64'), mode, uid, gid };
 }
 

@@ -46,7 +46,7 @@ export function withNetworkPlan(
 ): Planned {
   const field = service.get('network_mode');
   const mode = field.text() ?? '';
-  const isOffline = mode === 'none' && !planning.isLegacy && plan.type !== 'web';
+  const isOffline = mode === 'none' && plan.type !== 'web';
   if (!isOffline && ![...USUAL_MODES, 'host'].includes(mode) && lendingServiceOf(service) === null)
     planning.note(field, "Ignored. The service can reach the project's other services and the internet");
   const lender = network?.kind === 'network_of' ? network.app : null;
@@ -82,17 +82,12 @@ function flawOfLender(name: string, mode: Field, { root }: Planning): string | n
   return USUAL_MODES.includes(own) ? null : `, which has network_mode ${own}. Give both services that mode`;
 }
 
-function planOwnNames(
-  service: Field,
-  lender: string | null,
-  { isLegacy, note }: Planning,
-): ServicePlan['settings'] {
+function planOwnNames(service: Field, lender: string | null, { note }: Planning): ServicePlan['settings'] {
   const pairs = ['hostname', 'domainname'].flatMap((key) => {
     const field = service.get(key);
     const text = field.text();
     if (!text) return [];
     if (lender !== null) note(field, `Not set in the container, which takes it from ${lender}`);
-    else if (isLegacy) note(field, `Not set in the container. Use \`kith ps:set TYPE ${key}=NAME -a APP\``);
     else if (containerEndpoints.update.body?.safeParse({ [key]: text }).success === true)
       return [[key, text]];
     else note(field, 'Not set in the container. Use up to 63 letters, digits, dots, dashes and underscores');

@@ -13,7 +13,6 @@ export function planNetworks(
   names: readonly string[],
   planning: Planning,
 ): Pick<ServicePlan, 'names' | 'networks'> {
-  if (planning.isLegacy) return { names };
   const listed = service.get('networks');
   const hasMode = Boolean(new Field(service.value).get('network_mode').value);
   const keys = Object.keys(listed.map());

@@ -14,7 +14,7 @@ import { planFolders } from './host-folders.ts';
 import { appNameOf, planHostnames } from './names.ts';
 import { planNetworks } from './networks.ts';
 import { activeServices, dependenciesOf, selectServices, type Selection } from './order.ts';
-import type { Note, Plan, Planning, ServicePlan, Wish } from './plan-types.ts';
+import type { Deployed, Note, Plan, Planning, ServicePlan, Wish } from './plan-types.ts';
 import { mentionedPorts, planPorts, withMentionedPorts } from './ports.ts';
 import { planPrivileges } from './privileges.ts';
 import { planCheck, planFormation, planProcess } from './runtime.ts';
@@ -31,8 +31,7 @@ import { shownPath } from '../../../portable-path.ts';
 import { planProxyGuards } from './proxy-guards.ts';
 
 export type PlanOptions = Partial<Selection> & {
-  readonly isLegacy?: boolean;
-  readonly knowsExtraHosts?: boolean;
+  readonly deployed?: Deployed;
   readonly allows?: (wish: Wish) => boolean;
 };
 
@@ -82,7 +81,7 @@ export function chosenProfiles({ variables }: ProjectFiles, named: readonly stri
 /** Describes the apps that a project becomes. It reads local files, but asks no peer. */
 export function planProject(
   project: Project,
-  { services: named = [], profiles = [], isLegacy = true, knowsExtraHosts = true, allows }: PlanOptions = {},
+  { services: named = [], profiles = [], deployed = new Map(), allows }: PlanOptions = {},
 ): Plan {
   const notes: Note[] = [];
   const wishes: Wish[] = [];
@@ -92,8 +91,7 @@ export function planProject(
     project,
     root,
     builders: findBuilders(all.values()),
-    isLegacy,
-    knowsExtraHosts,
+    deployed,
     ask(asked, others) {
       const wish = {
         ...asked,
@@ -142,8 +140,7 @@ export function planProject(
     notes: [...fileFlaws(project), ...notes],
     wishes: wishes.filter(({ service }) => wanted.has(service)),
     granted: wishes.filter((wish) => wanted.has(wish.service) && allows?.(wish) === true),
-    isLegacy,
-    knowsExtraHosts,
+    deployed,
   };
 }
 
@@ -174,7 +171,7 @@ function planService(
     config: { ...disposableVar(tmpfsPaths(field)), ...planConfig(field, planning) },
     ...planProcess(field, http, planning),
     ...planMounts(name, field, planning, privileges),
-    ...planFormation(field, planning),
+    ...planFormation(field),
     ...planDevices(name, field, runsOnce, planning),
     privileges: [...privileges],
     tmpfs: tmpfsPaths(field),

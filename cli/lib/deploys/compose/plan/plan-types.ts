@@ -124,8 +124,8 @@ export type ServicePlan = {
   /** Paths whose files need not last, even if the image declares them as volumes. */
   readonly tmpfs: readonly string[];
   readonly names: readonly string[];
-  /** As Docker would name them. Absent in a legacy project, whose services also keep their unlisted ports closed. */
-  readonly networks?: readonly string[];
+  /** As Docker would name them. */
+  readonly networks: readonly string[];
   readonly ports: readonly number[];
   /** Those with consent. */
   readonly published: readonly PublishedPlan[];
@@ -162,19 +162,31 @@ export type Plan = {
   readonly granted: readonly Wish[];
   /** Those that the user has refused in this run. */
   readonly declined?: readonly Wish[];
-  readonly isLegacy: boolean;
-  readonly knowsExtraHosts: boolean;
+  readonly deployed: Deployed;
 };
+
+/** What a service keeps from earlier runs, unless its file names another choice. */
+export type DeployedService = {
+  /** The paths in the container at which a volume stands for a folder. */
+  readonly volumePaths: readonly string[];
+  /** The keys of the mounted volumes that its app owns. */
+  readonly volumeKeys: readonly string[];
+  /** The paths in the container that have a host folder. */
+  readonly folderPaths: readonly string[];
+  readonly webPort: number | null;
+  /** Ports that no guess may give a URL, except for `webPort`. */
+  readonly plainPorts: readonly number[];
+};
+
+/** By service. */
+export type Deployed = ReadonlyMap<string, DeployedService>;
 
 export type Planning = {
   readonly project: Project;
   readonly root: Field;
   /** See `findBuilders`. */
   readonly builders: ReadonlyMap<string, Field>;
-  /** True for a project from before format 10, and while the cluster has older agents. It keeps the earlier defaults. */
-  readonly isLegacy: boolean;
-  /** False while the cluster has agents below format 13. */
-  readonly knowsExtraHosts: boolean;
+  readonly deployed: Deployed;
   /** Records the wish, and returns whether it has consent. `others` are privileges that the service also wants. */
   readonly ask: (wish: Asked, others?: readonly Privilege[]) => boolean;
   readonly note: (field: Pick<Field, 'at'>, text: string, kind?: NoteKind) => void;

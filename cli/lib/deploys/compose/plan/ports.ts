@@ -1,7 +1,7 @@
 import { SERVICE_PORTS_MAX } from '../../../../../src/ledger/groups/group-types.ts';
 import type { Field } from '../file/field.ts';
 import type { Planning, ServicePlan } from './plan-types.ts';
-import { closedText, isUnlisted, portsOf, readMapping, type Mapping } from './ports/mapping.ts';
+import { portsOf, readMapping, type Mapping } from './ports/mapping.ts';
 import { planPublished } from './ports/plan-published.ts';
 import { planWeb } from './ports/plan-web.ts';
 
@@ -19,7 +19,7 @@ export function planPorts(
   const read = (key: string): readonly Mapping[] => service.get(key).items().map(readMapping);
   const [mapped, exposed] = [read('ports'), read('expose')];
   for (const { field, reach } of mapped) {
-    if (planning.isLegacy ? reach.tag !== 'any' && reach.tag !== 'loopback' : reach.tag === 'public')
+    if (reach.tag === 'public')
       planning.note(field, `The router listens on every host, not only at ${reach.address}`, {
         tag: 'served',
       });
@@ -38,11 +38,6 @@ export function planPorts(
         .map(({ number }) => number),
     ),
   ];
-  if (planning.isLegacy) {
-    for (const mapping of exposed.filter(isUnlisted)) planning.note(mapping.field, closedText(mapping));
-    if (ports.length > SERVICE_PORTS_MAX)
-      planning.note(service, `Only the first ${SERVICE_PORTS_MAX} ports are opened`);
-  }
   return { http: web.http, type, ports, published, rules: web.rules };
 }
 

@@ -76,11 +76,7 @@ export function wantedCapabilities(service: Field): readonly Privilege[] {
 }
 
 /** Dropping needs no consent. As in Docker, `cap_add` wins. */
-export function planDropped(
-  service: Field,
-  { isLegacy }: Planning,
-): Pick<ServicePlan['settings'], 'cap_drop'> {
-  if (isLegacy) return {};
+export function planDropped(service: Field): Pick<ServicePlan['settings'], 'cap_drop'> {
   const names = (key: string): readonly string[] =>
     leniently(() => service.get(key).texts().map(capabilityName)).filter(isCapability);
   const added = new Set(names('cap_add'));

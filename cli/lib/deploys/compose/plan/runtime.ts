@@ -1,6 +1,6 @@
 import { planLimits } from './limits.ts';
 import { isRootUser } from '../../../../../src/dynos/containers/users.ts';
-import { DYNO_SIZES, parseSize, sizeOf, DEFAULT_SIZE } from '../../../../../src/dyno-sizes.ts';
+import { DYNO_SIZES, parseSize, DEFAULT_SIZE } from '../../../../../src/dyno-sizes.ts';
 import { SECONDS_MAX, SECONDS_MIN } from '../../../../../src/ledger/health-checks/check-fields.ts';
 import { QUANTITY_MAX } from '../../../../../src/ledger/apps/placement-rules.ts';
 import type { Field } from '../file/field.ts';
@@ -10,8 +10,6 @@ import { planDropped } from './privileges.ts';
 import { BOOT_FALLBACK_SECONDS } from '../../../../../src/ledger/containers/boot-fallback.ts';
 
 /** A size reserves its memory, whereas Compose's limit is only a ceiling. The next size would fit on few hosts. */
-const LARGEST_SIZE = sizeOf('Performance-M');
-const SIZES = [sizeOf('Basic'), sizeOf('Standard-2X'), LARGEST_SIZE];
 
 export function planProcess(
   service: Field,
@@ -47,7 +45,7 @@ export function planProcess(
   return {
     // Another entrypoint discards the image's command.
     command: words('command') ?? (entrypoint?.length ? [] : null),
-    settings: { ...settings, ...planDropped(service, planning), ...planLimits(service, planning) },
+    settings: { ...settings, ...planDropped(service), ...planLimits(service, planning) },
     ...(bootSeconds !== null && { hasBootLimit: true }),
     mayBeRoot: service.get('x-kith').get('root').flag() ?? isRootUser(user ?? ''),
   };
@@ -80,21 +78,18 @@ export function planCheck(field: Field): ServicePlan['check'] {
   };
 }
 
-export function planFormation(
-  service: Field,
-  planning: Planning,
-): Pick<ServicePlan, 'quantity' | 'size' | 'peer'> {
+export function planFormation(service: Field): Pick<ServicePlan, 'quantity' | 'size' | 'peer'> {
   const quantity = service.get('deploy').get('replicas').count() ?? service.get('scale').count();
   if (quantity !== null && quantity > QUANTITY_MAX)
     throw service.invalid(`expected at most ${QUANTITY_MAX} replicas, got ${quantity}`);
   return {
     quantity,
-    size: planSize(service, planning),
+    size: planSize(service),
     peer: service.get('x-kith').get('peer').text(),
   };
 }
 
-function planSize(service: Field, { note, isLegacy }: Planning): string | null {
+function planSize(service: Field): string | null {
   const resources = service.get('deploy').get('resources');
   const fields = [
     service.get('mem_limit'),
@@ -111,17 +106,8 @@ function planSize(service: Field, { note, isLegacy }: Planning): string | null {
       `Available sizes: ${DYNO_SIZES.map(({ name }) => name).join(', ')}`,
     );
   }
-  const neededMiB = Math.max(...fields.map((field) => field.mebibytes() ?? 0));
-  if (neededMiB === 0) return null;
   // Any other size would override the limits.
-  if (!isLegacy) return DEFAULT_SIZE.name;
-  const size = SIZES.find(({ memoryMiB }) => memoryMiB >= neededMiB);
-  if (size === undefined)
-    note(
-      service,
-      `The memory quota is ${LARGEST_SIZE.memoryMiB} MiB instead of ${neededMiB}. For more, set x-kith.size`,
-    );
-  return (size ?? LARGEST_SIZE).name;
+  return fields.some((field) => field.mebibytes()) ? DEFAULT_SIZE.name : null;
 }
 
 /** In the order of their numbers, which differ on macOS and Windows. */

@@ -5,12 +5,12 @@ import { portsOf, type Mapping, type Port } from './mapping.ts';
 /** A service's other ports. `udp` has a 1 at each number that it maps for UDP. */
 type Neighbours = { readonly udp: Uint8Array; readonly hasMqtt: boolean };
 
-/** Fixed, because a change would alter the plans of existing projects. */
-const LEGACY_NOT_HTTP = new Set([
+/** Widespread databases, brokers and other programs. */
+const SERVERS = [
   1025, 1080, 1194, 1433, 1521, 1883, 1935, 2022, 2181, 2222, 3306, 3389, 3478, 3890, 4222, 5005, 5044, 5222,
   5432, 5672, 5900, 6379, 6432, 6881, 8443, 8883, 9042, 9092, 9229, 9230, 9300, 9443, 11_211, 22_000, 25_565,
   26_257, 27_015, 27_017, 33_060, 51_413,
-]);
+];
 const MAIL = [1110, 1143, 1465, 1587, 1993, 1995, 2500, 2525, 3025, 3110, 3143, 4190, 10_024, 10_025, 11_332];
 const GAMES_AND_VOICE = [
   2302, 2456, 2457, 2458, 3724, 3979, 5060, 5061, 5349, 6567, 7171, 7172, 7777, 7778, 8211, 10_011, 10_022,
@@ -22,7 +22,7 @@ const OTHERS = [
   6667, 6697, 7687, 8118, 8388, 8554, 8555, 9050, 10_050, 10_051, 10_200, 10_300, 10_400, 26_379, 50_000,
   50_051, 58_846,
 ];
-const NOT_WEB = new Set([...LEGACY_NOT_HTTP, ...MAIL, ...GAMES_AND_VOICE, ...OTHERS]);
+const NOT_WEB = new Set([...SERVERS, ...MAIL, ...GAMES_AND_VOICE, ...OTHERS]);
 /** Servers of Minecraft and of Steam's games count up from their first port. */
 const GAME_RANGES = [
   [25_500, 25_700],
@@ -99,18 +99,6 @@ export function isDoubtful({ number, outside, protocol, field }: Port): boolean 
 
 export function mayBeTls({ number, outside }: Pick<Port, 'number' | 'outside'>): boolean {
   return USUAL_TLS.has(number) || outside === 443;
-}
-
-/** The main port of a project from before format 10. */
-export function guessLegacyPort(ports: readonly Port[]): number | null {
-  const open = ports.filter(({ reach }) => reach.tag !== 'loopback');
-  const unnamed = open.filter(({ protocol }) => protocol === null).map(({ number }) => number);
-  return (
-    open.find(({ protocol }) => protocol === 'http')?.number ??
-    USUAL_HTTP.find((number) => unnamed.includes(number)) ??
-    unnamed.find((number) => number >= 1_024 && !LEGACY_NOT_HTTP.has(number)) ??
-    null
-  );
 }
 
 function neighboursIn(mappings: readonly Mapping[]): Neighbours {

@@ -1,5 +1,4 @@
 import { SERVICE_PORTS_MAX } from '../../../../../../src/ledger/groups/group-types.ts';
-import { numbersText } from '../../../../../../src/ledger/published-ports/port-range.ts';
 import type { Field } from '../../file/field.ts';
 import { reachOf, type Reach } from './reach.ts';
 
@@ -45,10 +44,6 @@ export function portsOf(mapping: Mapping): readonly Port[] {
 }
 
 /** Whether a service's list of ports cannot hold the mapping. */
-export function isUnlisted({ transport, count }: Mapping): boolean {
+function isUnlisted({ transport, count }: Mapping): boolean {
   return transport !== 'tcp' || count > SERVICE_PORTS_MAX;
-}
-
-export function closedText({ first, count, transport }: Mapping): string {
-  return `${numbersText(first, count)}/${transport} stays closed. Within a project, a service can have ${SERVICE_PORTS_MAX} ports, and only for TCP`;
 }

@@ -9,7 +9,7 @@ import {
 import type { Field } from '../../file/field.ts';
 import type { Planning, PublishedPlan, ServicePlan } from '../plan-types.ts';
 import { isDoubtful } from './guess-web.ts';
-import { closedText, isUnlisted, portsOf, type Mapping, type Port } from './mapping.ts';
+import { portsOf, type Mapping, type Port } from './mapping.ts';
 import type { Web } from './plan-web.ts';
 import { joinedAllow } from './reach.ts';
 
@@ -31,9 +31,9 @@ export function planPublished(
   const published: PublishedPlan[] = [];
   const seen = new Set<string>();
   const taken = { tcp: new Uint8Array(PORT_MAX + 1), udp: new Uint8Array(PORT_MAX + 1) };
-  const left = mappings.flatMap((each) => withoutServed(each, web, planning));
+  const left = mappings.flatMap((each) => withoutServed(each, web));
   const twins = Map.groupBy(left, keyOf);
-  if (!planning.isLegacy && !service.runsOnce) noteReplaced(mappings, left, planning);
+  if (!service.runsOnce) noteReplaced(mappings, left, planning);
   for (const mapping of left) {
     const { field, first, count, outside, reach, transport } = mapping;
     const hasUrl = transport === 'tcp' && count === 1 && [web.http, ...web.others].includes(first);
@@ -45,10 +45,8 @@ export function planPublished(
     const command = `\`kith ports:publish ${service.type} ${spec}${transport === 'udp' ? '/udp' : ''}${allow === null ? '' : ` --allow ${allow}`} -a ${service.app}\``;
     const closed = hasUrl
       ? `Port ${first} has a URL, but the hosts do not open port ${outside}`
-      : closedNote(mapping, planning);
-    const obstacle = service.runsOnce
-      ? 'A task cannot publish ports'
-      : obstacleOf(mapping, command, planning);
+      : closedNote(mapping);
+    const obstacle = service.runsOnce ? 'A task cannot publish ports' : obstacleOf(mapping);
     if (obstacle !== null) {
       if (!hasUrl) planning.note(field, `${closed}. ${obstacle}`);
       continue;
@@ -89,17 +87,12 @@ function boundNetworks(same: readonly Mapping[]): string | null {
 }
 
 /** Splits a range that has web ports, and drops those that only the router should serve. */
-function withoutServed(
-  mapping: Mapping,
-  { http, https, others, isGuessed }: Web,
-  { isLegacy }: Planning,
-): readonly Mapping[] {
+function withoutServed(mapping: Mapping, { http, https, others, isGuessed }: Web): readonly Mapping[] {
   const ports = portsOf(mapping);
   // HTTP/3 would pass the router's rules. Browsers do without it.
   if (mapping.transport === 'udp' && mapping.count === 1 && mapping.first === https) return [];
   if (!ports.some(({ number }) => [http, https, ...others].includes(number))) return [mapping];
-  const isNeeded = (port: Port): boolean =>
-    DIALLED_BY_NUMBER.has(port.number) || (!isLegacy && isDoubtful(port));
+  const isNeeded = (port: Port): boolean => DIALLED_BY_NUMBER.has(port.number) || isDoubtful(port);
   return ports
     .filter((port) => (port.number !== http && port.number !== https) || (isGuessed && isNeeded(port)))
     .filter(({ number, outside }) => !others.includes(number) || (outside !== 80 && outside !== 443))
@@ -118,28 +111,18 @@ function noteReplaced(mappings: readonly Mapping[], left: readonly Mapping[], pl
   }
 }
 
-function closedNote(mapping: Mapping, { isLegacy }: Planning): string {
-  if (isLegacy && isUnlisted(mapping)) return closedText(mapping);
-  const { first, count, transport } = mapping;
+function closedNote({ first, count, transport }: Mapping): string {
   return `Only the project's services can reach port ${numbersText(first, count)}${transport === 'tcp' ? '' : `/${transport}`}`;
 }
 
-function obstacleOf(
-  { transport, first, outside, count, reach }: Mapping,
-  command: string,
-  { isLegacy }: Planning,
-): string | null {
+function obstacleOf({ transport, first, outside, count, reach }: Mapping): string | null {
   const last = outside + count - 1;
   if (transport !== 'tcp' && transport !== 'udp') return 'Kith carries only TCP and UDP';
   if (reach.tag === 'loopback')
-    return `It is bound to loopback, so the router serves it only if you set ${isLegacy ? 'x-kith.http_port' : 'app_protocol: http'}`;
-  if (isLegacy && outside === 443 && first === 443)
-    return 'The router takes HTTPS, and passes it on with the routing rule https-port=443';
+    return 'It is bound to loopback, so the router serves it only if you set app_protocol: http';
   if (outside < 1 || last > PORT_MAX || count > PUBLISHED_PORTS_MAX)
     return `A cluster can publish ${PUBLISHED_PORTS_MAX} ports, from 1 to ${PORT_MAX}`;
   if (transport === 'tcp' && outside <= PORT_NUMBER_MAX && last >= PORT_NUMBER_MIN)
     return `The hosts' TCP ports ${PORT_NUMBER_MIN} to ${PORT_NUMBER_MAX} are reserved, so choose another`;
-  if (reach.tag !== 'private' || reach.address.startsWith('192.168.')) return null;
-  const bound = `It is bound to ${reach.address}, which may belong to a VPN`;
-  return isLegacy ? `${bound}. To open it, an admin runs ${command}` : null;
+  return null;
 }

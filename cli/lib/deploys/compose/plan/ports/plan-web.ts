@@ -3,7 +3,7 @@ import type { PortProtocol } from '../../../../../../src/ledger/traffic/rule-typ
 import { OTHER_PORTS_MAX } from '../../../../../../src/ledger/traffic/web-ports-of.ts';
 import { Field } from '../../file/field.ts';
 import type { Planning, ServicePlan } from '../plan-types.ts';
-import { guessLegacyPort, guessWebPorts, mayBeTls } from './guess-web.ts';
+import { guessWebPorts, mayBeTls } from './guess-web.ts';
 import { portsOf, type Mapping, type Port } from './mapping.ts';
 import { joinedAllow } from './reach.ts';
 
@@ -20,7 +20,7 @@ export type Web = Pick<ServicePlan, 'rules'> & {
 export function planWeb(
   service: Field,
   mappings: readonly Mapping[],
-  { app, runsOnce }: Pick<ServicePlan, 'app' | 'runsOnce'>,
+  { service: name, app, runsOnce }: Pick<ServicePlan, 'service' | 'app' | 'runsOnce'>,
   planning: Planning,
 ): Web {
   const setting = service.get('x-kith').get('http_port');
@@ -28,10 +28,15 @@ export function planWeb(
   if (setting.text() === 'false') return none;
   const chosen = setting.count();
   const ports = mappings.flatMap(portsOf);
-  if (planning.isLegacy || runsOnce) return { ...none, http: chosen ?? guessLegacyPort(ports) };
+  const deployed = planning.deployed.get(name);
   // The copy leaves `image` unread.
-  const web = guessWebPorts(mappings, new Field(service.value, service.at).get('image').text() ?? '');
-  const http = chosen ?? web[0]?.number;
+  const web = guessWebPorts(mappings, new Field(service.value, service.at).get('image').text() ?? '').filter(
+    ({ number, protocol }) => protocol !== null || deployed?.plainPorts.includes(number) !== true,
+  );
+  const named = chosen ?? keptPort(ports, web[0], deployed?.webPort);
+  // Another port would run a completed task again.
+  if (runsOnce) return { ...none, http: named ?? (deployed ? null : (web[0]?.number ?? null)) };
+  const http = named ?? web[0]?.number;
   if (http === undefined) return none;
   const byNumber = Map.groupBy(ports, ({ number }) => number);
   const at = (number: number): readonly Port[] => byNumber.get(number) ?? [];
@@ -56,9 +61,9 @@ export function planWeb(
     const [port] = at(number);
     if (networks === null || port === undefined) return;
     rules[key] = networks;
-    const name = number === http ? app : `${number}-${app}`;
+    const host = number === http ? app : `${number}-${app}`;
     const who =
-      port.reach.tag === 'loopback' ? `on the cluster's hosts, as ${name}.localhost` : `to ${networks}`;
+      port.reach.tag === 'loopback' ? `on the cluster's hosts, as ${host}.localhost` : `to ${networks}`;
     planning.note(
       port.field,
       `It is bound to ${port.reach.address}, so its URL answers only ${who}. To admit others, or a proxy, run \`kith routing:unset ${key} -a ${app}\``,
@@ -84,6 +89,18 @@ export function planWeb(
     );
   }
   return { ...none, http, https: twin?.number ?? null, others, rules };
+}
+
+/** The deployed web port stays while the file lists it, unless `app_protocol` says otherwise. */
+function keptPort(
+  ports: readonly Port[],
+  best: Port | undefined,
+  deployed?: number | null,
+): number | undefined {
+  const port = ports.find(({ number }) => number === deployed);
+  if (port === undefined) return undefined;
+  const stays = port.protocol === null ? best?.protocol !== 'http' : statedProtocol([port]) !== undefined;
+  return stays ? port.number : undefined;
 }
 
 /** Whether the ports are 80 and 443, in the container or on the host. */
