@@ -74,6 +74,12 @@ export const AUTOSLEEP_FIELDS: { readonly older_peers: readonly never[] } = { ol
 
 // Data
 
+/** Without these in a holder's greeting, 0.24.0 neither verifies its live copy nor compresses for it. */
+export const FEED_ABILITIES = { canVerify: true, canRepeat: true, canInflate: true } as const;
+
+/** Without these, 0.24.0 rejects the reply to the restore of a host folder. */
+export const UNUSED_RESTORE_FIELDS = { unowned: 0, blocked: 0, firstBlocked: null };
+
 /**
  * Under roles from before format 17, 0.24.0 asks the majority for a volume's lease. Voters must refuse a copy that has
  * been replaced, or its writer would go on beside the next one. Null for the bid of a singleton.

@@ -10,9 +10,7 @@ import { bundledScripts } from '../../src/lib/databases/bundled-scripts.ts';
 import type { LocalPeer, OneOffRequest } from '../../src/interfaces/local-peer.ts';
 import { findAddonById } from '../../src/ledger/addons/attachments.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
-import { FORMAT_WITH_DATABASE_SHELLS } from '../../src/ledger/format.ts';
 import { currentSlug } from '../../src/ledger/releases/current-release.ts';
-import { haveUpgraded } from '../../src/upgraded.ts';
 import type { ApiRequest } from './api.ts';
 
 type Shell = NonNullable<BodyOf<typeof dynoEndpoints.create>['database_shell']>;
@@ -25,10 +23,11 @@ export function placeShell(request: ApiRequest, wanted: OneOffRequest, shell: Sh
   // Without Docker, the server's host may be the only one that has the client.
   const primary = primaryDyno(server, localPeer.peers())?.peer;
   const hosts = localPeer.peers().toSorted((a, b) => Number(b.peer === primary) - Number(a.peer === primary));
+  const peers = hosts.map(({ peer }) => peer);
   const slug = currentSlug(request.app());
-  if (slug !== null && slug.format !== 'image') return { ...wanted, peers: hosts.map(({ peer }) => peer) };
-  const able = hosts.filter((host) => haveUpgraded([host], FORMAT_WITH_DATABASE_SHELLS));
-  return { ...wanted, server: server.id, peers: able.map(({ peer }) => peer) };
+  return slug !== null && slug.format !== 'image'
+    ? { ...wanted, peers }
+    : { ...wanted, server: server.id, peers };
 }
 
 /** Null unless the add-on is attached to the app, and Kith runs its server. */

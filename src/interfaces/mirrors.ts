@@ -82,7 +82,7 @@ export type HeldMirror = {
 export interface MirrorEngine extends AsyncDisposable {
   /** A volume can have feeds to two peers at once, as during a move to a third host. */
   feed(to: PeerId, parts: readonly (MirrorPart & { readonly folder: string })[]): MirrorFeed;
-  /** By the mirror's name. Undefined until its feed has connected, and if the holder's agent is too old. */
+  /** By the mirror's name. Undefined until its feed has connected. */
   verifierOf(copy: string): MirrorVerifier | undefined;
   held(): readonly HeldMirror[];
   /** Ends any feed, finishes applying the last complete round, and durably renames the files to `folder`. */

@@ -2,13 +2,11 @@ import { PlatformError } from '../../../src/errors.ts';
 import { ADDON_OPTIONS_KEY, type Addon } from '../../../src/ledger/addons/addon-types.ts';
 import { liveAddons, takenNames } from '../../../src/ledger/addons/attachments.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { FORMAT_WITH_DUMPS } from '../../../src/ledger/format.ts';
 import { mayView } from '../../../src/api/access.ts';
 import { mustFindTrashed, trashedAddonResource, trashedAddons } from '../../../src/api/addons/addon-trash.ts';
 import type { TrashedAddonResource } from '../../../src/api/addons/addon-trash.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { addonTrashEndpoints } from '../../../src/api/endpoints/addon-trash.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -38,9 +36,6 @@ async function restore(
       hint: 'See `kith backups` for the reason',
     });
   }
-  // If the duty fell to an older agent, it would create the add-on without the data.
-  const alive = request.peers().filter(({ verdict }) => verdict === 'alive');
-  mustHaveUpgraded(alive, FORMAT_WITH_DUMPS, 'the data of destroyed add-ons');
   const app = targetOf(request, body, owner);
   const isNameFree = !liveAddons(request.view()).some(({ name }) => name === addon.name);
   const isAttachmentFree = !takenNames(app).has(addon.attachment.name);

@@ -23,7 +23,6 @@ import {
   restoreCopy,
 } from './copies.ts';
 import { downloadDiskCopy, restoreDiskCopy, visibleDiskCopies } from './disk-copies.ts';
-import { FORMAT_WITH_WAYS_BACK } from '../../../src/ledger/format.ts';
 import { visibleTrash } from '../../../src/api/data/app-trash.ts';
 import { appsThenNewest } from '../../../src/api/data/copy-order.ts';
 import { noteAction } from './noted-actions.ts';
@@ -107,7 +106,6 @@ async function destroy(request: ApiRequest, copy: Copy): Promise<unknown> {
   if (copy.kind === 'disk') return request.api.keptData.destroy(copy);
   if (copy.kind === 'scheduled') return request.api.backups.destroy(copy.stored);
   if (copy.kind === 'point') {
-    request.mustHaveUpgraded(FORMAT_WITH_WAYS_BACK, 'the deletion of restore points');
     const dumps = copy.shares.flatMap(({ point }) => point.databases.map(({ archive }) => archive));
     return recordDeletion(request.api, request.command({ type: 'point.forget', id: copy.id }), dumps);
   }

@@ -17,7 +17,6 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { heirId } from '../../../src/ledger/apps/trash/heirs.ts';
 import type { ReturningApp } from '../../../src/ledger/apps/trash/trash-types.ts';
 import type { TrashEntry } from '../../../src/ledger/apps/trash/trashed-apps.ts';
-import { FORMAT_WITH_WAYS_BACK } from '../../../src/ledger/format.ts';
 import { MARKER_VAR } from '../../../src/lib/settings/compose-marker.ts';
 import { jsonOrNull } from '../../../src/lib/text/json-or-null.ts';
 import { ok, type ApiRequest } from '../api.ts';
@@ -64,7 +63,6 @@ async function restore(request: ApiRequest, newName: string | null): Promise<App
     throw new PlatformError('forbidden', `You cannot restore "${entry.name}": ${refusal}.`, {
       hint: `Ask an admin to run \`kith apps:restore ${entry.name}\``,
     });
-  request.mustHaveUpgraded(FORMAT_WITH_WAYS_BACK, 'restored apps');
   const name = newName ?? entry.name;
   const apps = entry.apps.map((app) => returning(localPeer, entry, app, name));
   for (const each of apps) mustNotTakeName(request, each.name);
@@ -131,7 +129,6 @@ async function progress(request: ApiRequest, asked: string): Promise<AppRestoreR
 async function purge(request: ApiRequest): Promise<TrashedAppResource> {
   const entry = findEntry(trashOf(request), request.param('id'));
   if (entry === undefined) throw notInTrash(request.param('id'));
-  request.mustHaveUpgraded(FORMAT_WITH_WAYS_BACK, 'deletions from the trash');
   const resource = trashedAppResource(request.view(), request.caller, entry);
   const blobs = entry.apps.flatMap((app) => [
     ...backupsInReach(app).map(({ archive }) => archive),

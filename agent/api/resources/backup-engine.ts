@@ -22,12 +22,8 @@ export async function chooseEngine(
 ): Promise<{ readonly schedule: BackupSchedule; readonly notes: readonly string[] }> {
   const view = request.view();
   const before = view.backups.schedules.get(plain.id);
-  const replaced = view.backups.schedules.get(inheritedId(plain));
   const isDefault =
-    (engine === null || (engine === 'auto' && before === undefined)) &&
-    plain.subject.type !== 'database' &&
-    (view.safeguards.has('restic-backups') ||
-      (engine !== null && replaced?.isEnded === false && replaced.repository !== undefined));
+    (engine === null || (engine === 'auto' && before === undefined)) && plain.subject.type !== 'database';
   if (engine === 'archive' || (engine !== 'restic' && !isDefault && before?.repository === undefined))
     return { schedule: plain, notes: [] };
   const schedule = {

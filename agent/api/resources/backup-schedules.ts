@@ -22,7 +22,6 @@ import type {
 } from '../../../src/ledger/backups/backup-types.ts';
 import { packedTwice } from '../../../src/data/backups/restic-rules.ts';
 import { VERSIONS_HINT } from '../../../src/ledger/backups/failed-backups.ts';
-import { FORMAT_WITH_MIRRORS } from '../../../src/ledger/format.ts';
 import { type ApiRequest, created, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { passphraseNotes } from '../../../src/data/backups/keep-keys-safe.ts';
@@ -159,7 +158,6 @@ function leftOut(
   if (without == null || without.length === 0) return {};
   if (subject.type !== 'cluster')
     throw new PlatformError('invalid_params', 'Only backups of the cluster can leave volumes out');
-  request.mustHaveUpgraded(FORMAT_WITH_MIRRORS, 'the volumes that backups leave out');
   return {
     without: without.map((each) => {
       const app = request.appNamed(each.app, 'operate');

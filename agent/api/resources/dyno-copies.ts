@@ -8,7 +8,6 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { AppId, ProcessType, VolumeId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { DiskCopy } from '../../../src/ledger/backups/copy-types.ts';
-import { FORMAT_WITH_DYNO_DATA } from '../../../src/ledger/format.ts';
 import { currentSlug } from '../../../src/ledger/releases/current-release.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { mustSuitType } from '../../../src/ledger/volumes/mount-rules.ts';
@@ -112,7 +111,6 @@ async function intoNewVolumes(
   parts: readonly Part[],
   type: string,
 ): Promise<readonly string[]> {
-  request.mustHaveUpgraded(FORMAT_WITH_DYNO_DATA, "volumes from a dyno's files");
   const app = (): App => request.appNamed(source.app.id, 'operate');
   const plans = planKeep(unusedName(app(), type), parts, currentSlug(app())?.format ?? 'slug');
   const mounted = mountedBy(request.view(), app(), type).flatMap(({ volume }) => volume ?? []);

@@ -44,8 +44,7 @@ export async function mustNotBeCutOff(
   consent: Consent,
 ): Promise<void> {
   const view = request.view();
-  if (consent.without_majority === true || !view.safeguards.has('strict-takeovers') || hostCount(view) < 3)
-    return;
+  if (consent.without_majority === true || hostCount(view) < 3) return;
   const refusalNow = (): PlatformError | null =>
     takeoverEvidence(request.view(), request.api.localPeer.peers(), step).refusal;
   // A host that loses its link misses the others one by one, so at first it still counts a majority.

@@ -10,8 +10,6 @@ import { peerRef } from '../../../src/api/peer-names.ts';
 import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import type { Search } from '../../../src/interfaces/file-browser.ts';
 import type { DiskCopies } from '../../../src/interfaces/kept-data.ts';
-import { FORMAT_WITH_WAYS_BACK } from '../../../src/ledger/format.ts';
-import { olderMembers } from '../../../src/upgraded.ts';
 import { COPIES_MAX, hasSingleFiles, idOfFolder } from '../../lib/files/disk-copies.ts';
 import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import type { ApiRequest } from '../api.ts';
@@ -75,13 +73,11 @@ function copyIdOf(source: FileSource): string | undefined {
 }
 
 function unlisted(request: ApiRequest, { copies, silent }: DiskCopies): readonly UnsearchedResource[] {
-  const older = olderMembers(request.peers(), FORMAT_WITH_WAYS_BACK);
   const crowded = [...Map.groupBy(copies, ({ peer, folder }) => `${peer} ${hasSingleFiles(folder)}`).values()]
     .flatMap((group) => group[COPIES_MAX - 1] ?? [])
     .map(({ peer }) => peerRef(request.view(), peer).name);
   const reasons = new Map([
     ...crowded.map((name) => [name, `lists only its latest ${COPIES_MAX} copies`] as const),
-    ...older.map(({ name }) => [name, 'runs an older agent'] as const),
     ...silent.map((name) => [name, 'does not answer'] as const),
   ]);
   return [...reasons].map(([name, reason]) => ({

@@ -26,10 +26,10 @@ import { notFound, PlatformError } from '../../../src/errors.ts';
 import { shortBackupId } from '../../../src/ledger/backups/describe-backup.ts';
 import { folderBackups } from '../../../src/ledger/backups/folder-backups.ts';
 import { MOUNTS_MAX } from '../../../src/ledger/folders/folder-types.ts';
-import { FORMAT_WITH_SAFE_DEFAULTS, FORMAT_WITH_FOLDER_BACKUPS } from '../../../src/ledger/format.ts';
+import { FORMAT_WITH_SAFE_DEFAULTS } from '../../../src/ledger/format.ts';
 import { isWithin } from '../../../src/lib/limits/mount-paths.ts';
 import { secondsLeft } from '../../../src/lib/text/time-left.ts';
-import { mustHaveUpgraded, mustHaveFormat } from '../../../src/upgraded.ts';
+import { mustHaveFormat } from '../../../src/upgraded.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -42,7 +42,6 @@ export async function chooseBackups(
   const name = request.param('folder');
   if (isOn || request.view().backedUpFolders?.has(name) !== true) mustFindFolder(request.view(), name);
   if (isOn) {
-    mustHaveUpgraded(request.peers(), FORMAT_WITH_FOLDER_BACKUPS, 'backups of host folders');
     const ready = folderStates(request.view(), request.peers(), name).filter(
       ({ state }) => state === 'ready',
     );

@@ -13,7 +13,6 @@ import type { volumeEndpoints } from '../../../src/api/endpoints/volumes.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { VolumeId } from '../../../src/ids.ts';
 import { grantedPaths } from '../../../src/ledger/containers/privileges.ts';
-import { FORMAT_WITH_DYNO_DATA } from '../../../src/ledger/format.ts';
 import { currentSlug } from '../../../src/ledger/releases/current-release.ts';
 import { declaredVolumes, hasKithsName } from '../../../src/ledger/volumes/declared-volume.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
@@ -35,7 +34,6 @@ export async function keepData(
 ): Promise<Reply<readonly VolumeResource[]>> {
   const { unkept } = request.api;
   const app = request.app().id;
-  request.mustHaveUpgraded(FORMAT_WITH_DYNO_DATA, "volumes from a dyno's files");
   const all = await unkept.look(app, LOOK_MS);
   const source = all.find((each) => unkeptName(each) === dyno);
   if (source === undefined) await nameDeclared(request, name, dyno);

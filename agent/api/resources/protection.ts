@@ -9,11 +9,6 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { protectionEndpoints } from '../../../src/api/endpoints/protection.ts';
 import { backupSubjectText } from '../../../src/ledger/backups/describe-backup.ts';
 import type { Command } from '../../../src/ledger/command.ts';
-import {
-  FORMAT_WITH_PLEDGES,
-  FORMAT_WITH_PROTECTION,
-  FORMAT_WITH_SITE_REPAIRS,
-} from '../../../src/ledger/format.ts';
 import { policyOf } from '../../../src/ledger/protection/policy.ts';
 import type { Policy } from '../../../src/ledger/protection/protection-types.ts';
 import { PlatformError } from '../../../src/errors.ts';
@@ -21,7 +16,6 @@ import { isBorrowed } from '../../../src/ledger/protection/opt-outs.ts';
 import { isRehearsal } from '../../../src/ledger/settings/standing.ts';
 import { changedPolicy, SITE_QUOTA_MIB } from '../../../src/data/protection/changed-policy.ts';
 import { adoptCopies, declineBackups, resetChoices } from '../../../src/data/protection/choices.ts';
-import { olderMembers } from '../../../src/upgraded.ts';
 import { localZone } from '../../../src/dynos/schedule/local-zone.ts';
 import { PolicyPlanner } from '../../lib/policy-planner.ts';
 import { type ApiRequest, ok } from '../api.ts';
@@ -49,10 +43,6 @@ export const protectionRoutes = [
 ];
 
 async function set(request: ApiRequest, change: Change): Promise<Reply<PolicyPlanResource>> {
-  if (request.view().protection === undefined)
-    request.mustHaveUpgraded(FORMAT_WITH_PROTECTION, 'the protection policy');
-  if (change.pace !== undefined && change.pace !== current(request).pace)
-    request.mustHaveUpgraded(FORMAT_WITH_PLEDGES, `failover=${change.pace}`);
   const plan = await preview(request, change);
   await request.command({ type: 'protection.set', policy: changed(request, change) });
   if (change.adopt === true) await write(request, adoptCopies(request.view()));
@@ -118,7 +108,6 @@ function changed(request: ApiRequest, change: Change): Policy {
     );
   if (before.sites !== undefined || !Object.keys(change).some((key) => key.startsWith('sites')))
     return changedPolicy(before, change, localZone());
-  request.mustHaveUpgraded(FORMAT_WITH_SITE_REPAIRS, 'backups of sites');
   const secret = localPeer.seal('cluster', BACKUP_SECRETS.passphrase, newSeed());
   const sites = { isOn: false, secret, cron: null, quotaMiB: SITE_QUOTA_MIB, budgetMiB: null };
   return changedPolicy({ ...before, sites }, change, localZone());
@@ -129,14 +118,8 @@ function current(request: ApiRequest): Policy {
 }
 
 function shown(request: ApiRequest, policy: Policy = current(request)): PolicyResource {
-  if (isRehearsal(request.view()))
-    return policyResource(policy, borrows(request), 'this cluster is a rehearsal');
-  const [older] = olderMembers(request.peers(), FORMAT_WITH_PROTECTION);
-  return policyResource(
-    policy,
-    borrows(request),
-    older === undefined ? null : `"${older.name}" runs an older agent`,
-  );
+  const whyPaused = isRehearsal(request.view()) ? 'this cluster is a rehearsal' : null;
+  return policyResource(policy, borrows(request), whyPaused);
 }
 
 function borrows(request: ApiRequest): boolean {

@@ -6,7 +6,6 @@ import type { VolumeShareResource } from '../../../src/api/data/volume-share.ts'
 import { mustFindVolume, mustNotBeLost } from '../../../src/api/data/volume.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
-import { FORMAT_WITH_SHARES } from '../../../src/ledger/format.ts';
 import type { AppShare } from '../../../src/ledger/volumes/shares.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -47,7 +46,6 @@ async function share(
   const app = body.app == null ? owner : mustFindAppFor(request.view(), request.caller, body.app);
   request.mustBeAllowed('operate', app);
   mustNotBeLost(request.view(), owner, volume);
-  request.mustHaveUpgraded(FORMAT_WITH_SHARES, 'shared volumes');
   const what = `Cannot share volume "${volume.name}"`;
   mustSuitShares(request, writerOf(volume), what);
   mustStrandNoFiles(request.view(), request.peers(), { app, type }, writerOf(volume), what);

@@ -41,7 +41,6 @@ import { mirrorOf, writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { reserveWarnings } from '../../../src/lib/limits/disk-reserve.ts';
 import { recordDeletion } from '../../lib/record-deletion.ts';
 import { unkeptRoutes } from './unkept-data.ts';
-import { FORMAT_WITH_DYNO_DATA } from '../../../src/ledger/format.ts';
 
 export const volumeRoutes = [
   ...unkeptRoutes,
@@ -74,7 +73,6 @@ async function create(
   { name, peer, links }: BodyOf<typeof volumeEndpoints.create>,
 ): Promise<Reply<PlacedVolumeResource>> {
   const { localPeer } = request.api;
-  if (links != null) request.mustHaveUpgraded(FORMAT_WITH_DYNO_DATA, "volumes from a dyno's files");
   const host =
     peer == null
       ? hostForVolume(request.view(), request.app(), localPeer.peers(), localPeer.self)

@@ -67,11 +67,10 @@ export class Recoveries {
     const { peer: named, replaces: _replaces, ...asked } = recovery;
     if (peer === parts.localPeer.self) return this.recoverHere(asked);
     mustReachPeer(parts, peer);
-    // An older agent sees no snapshots, and would silently use an older archive.
     if (!(await this.#canRead(peer, recovery)))
       throw new PlatformError(
         'conflict',
-        `Cannot recover from a restic backup on "${peerRef(view, peer).name}": it lacks restic, or runs an older version of Kith`,
+        `Cannot recover from a restic backup on "${peerRef(view, peer).name}": it lacks restic`,
         {
           hint: 'Choose another host, or run `sudo apt install restic` there',
         },

@@ -2,7 +2,6 @@ import { z } from 'zod';
 import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { RunningBackup } from '../../../src/interfaces/backups.ts';
-import { FORMAT_WITH_MIRRORS } from '../../../src/ledger/format.ts';
 import { secondsLeft } from '../../../src/lib/text/time-left.ts';
 import { idShape } from '../../lib/peer-service/shapes.ts';
 import { askBackupPeer, type BackupRequest } from './backup-service.ts';
@@ -112,10 +111,7 @@ export class RunningBackups {
     const { localPeer } = this.#parts;
     const others = localPeer
       .peers()
-      .filter(
-        ({ peer, verdict, facts }) =>
-          peer !== localPeer.self && verdict === 'alive' && (facts?.format ?? 1) >= FORMAT_WITH_MIRRORS,
-      );
+      .filter(({ peer, verdict, facts }) => peer !== localPeer.self && verdict === 'alive' && facts !== null);
     const answers = others.map(({ peer }) => askBackupPeer(this.#parts, peer, asked, reply, withinMs));
     const results = await Promise.allSettled(answers);
     return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));

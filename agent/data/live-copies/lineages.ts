@@ -71,7 +71,7 @@ export class Lineages {
     await this.#update(volume, () => null);
   }
 
-  /** On the holder: whether its mirror has rounds that these files lack. False if an older agent fed it. */
+  /** On the holder: whether its mirror has rounds that these files lack. False if no lineage is stored. */
   async isAhead(volume: VolumeId, lineage: Lineage): Promise<boolean> {
     const note = await this.#update(volume, (known) => known);
     return note !== null && !contains(lineage, await this.#lastRounds(volume, note));

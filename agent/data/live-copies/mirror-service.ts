@@ -19,7 +19,7 @@ const feedCount = z.object({
   count: z.number().int().min(0),
   /** A holder whose own disk went back has not caught up with this count yet. */
   isBeforeRound: z.boolean().exactOptional(),
-  /** From before the round. Older agents send none. */
+  /** From before the round. */
   lineage: lineageShape.exactOptional(),
 });
 export type FeedCount = Readonly<z.infer<typeof feedCount>>;

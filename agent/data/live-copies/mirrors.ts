@@ -306,7 +306,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     // A round fails once if it meets damage.
     await this.#refreshHere(ref).catch(() => this.#refreshHere(ref));
     const verifier = this.verifierOf(mirrorOf(this.#must(ref).volume)?.copy ?? '');
-    if (verifier === undefined) throw this.#failure(ref, 'the agent on its host is too old to verify it');
+    if (verifier === undefined) throw this.#failure(ref, 'its host is not connected');
     return verifier;
   }
 

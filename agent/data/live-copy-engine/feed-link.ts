@@ -22,10 +22,7 @@ export class FeedLink {
   hasChanges = true;
   /** When `setOpened` last ran. Monotonic. */
   openedAt = -Infinity;
-  /** These two are false if the holder's agent is too old. */
-  canVerify = false;
-  canRepeat = false;
-  /** The holder's name for this connection. Null if its agent is too old for heartbeats. */
+  /** The holder's name for this connection. Null until the greeting. */
   name: string | null = null;
   /** By the mirror's name: a file that the holder has lost, and that the first round sends again. */
   readonly lost = new Map<string, string>();
@@ -55,8 +52,6 @@ export class FeedLink {
     for (;;) {
       const { message, pieces } = await this.wire.receive();
       if (message.tag === 'ok') {
-        this.canVerify = message.canVerify === true;
-        this.canRepeat = message.canRepeat === true;
         this.name = message.feed ?? null;
         return;
       }

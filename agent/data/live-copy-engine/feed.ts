@@ -61,7 +61,7 @@ export class Feed implements MirrorFeed {
   readonly #rounds = new Changes();
   #roundCount = 0;
   #failure: unknown = new PlatformError('unavailable', 'The live copy is not current');
-  #canVerify = false;
+  #hasConnected = false;
   /** A file may have been written that the last list of opened files lacks. */
   #mayHaveOpened = true;
   /** When to list the mapped files once more, although no times have changed. Monotonic. */
@@ -85,7 +85,7 @@ export class Feed implements MirrorFeed {
   }
 
   verifierOf(copy: string): Verifier | undefined {
-    return this.#canVerify ? this.#verifiers.get(copy) : undefined;
+    return this.#hasConnected ? this.#verifiers.get(copy) : undefined;
   }
 
   round(options: RoundOptions): Promise<RoundResult> {
@@ -176,7 +176,6 @@ export class Feed implements MirrorFeed {
     const isAccepted = await heartbeat.join({
       wire: link.wire,
       name: link.name,
-      canRepeat: link.canRepeat,
       isUnchanged,
     });
     if (isAccepted && this.#mayHaveOpened && performance.now() - link.openedAt > OPENED_FRESH_MS) {
@@ -193,7 +192,7 @@ export class Feed implements MirrorFeed {
     for (let attempt = 1; ; attempt += 1) {
       const done = await this.#turn.run(signal, async () => {
         const [link, files] = [this.#link, this.#sources[at]?.files];
-        if (link?.canVerify !== true || link.wire.signal.aborted || files === undefined) return null;
+        if (link === null || link.wire.signal.aborted || files === undefined) return null;
         try {
           return {
             value: await work(
@@ -235,7 +234,7 @@ export class Feed implements MirrorFeed {
     this.#link = new FeedLink(new Wire(channel, host), this.#sources, turns);
     signal.throwIfAborted();
     await this.#link.greet();
-    this.#canVerify = this.#link.canVerify;
+    this.#hasConnected = true;
     return this.#link;
   }
 }

@@ -13,7 +13,7 @@ export type JournalPlace = {
   /** The offset of the first entry that counts, and the number of the last batch before it. */
   readonly start: number;
   readonly applied: number;
-  /** The instant may need batches in the journal, so older agents must not see it. */
+  /** The instant may need batches in the journal. */
   readonly isOpen: boolean;
 };
 export type HeldRecord = {

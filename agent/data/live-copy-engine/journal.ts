@@ -33,7 +33,6 @@ export type Places = {
 };
 type Entry = (Batch | Mark) & { readonly synced: number };
 
-/** An agent before format 16 takes this for an unconfirmed batch, and deletes it before it changes the files. */
 const NAME = 'Infinity.journal.0';
 const BLOCK_BYTES = 4096;
 /** The id, a CRC-32, and JSON that is padded with spaces. */

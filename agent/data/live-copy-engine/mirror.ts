@@ -318,7 +318,7 @@ export class Mirror {
     await this.journal.discardAfter(Infinity);
   }
 
-  /** Leaves the files at the last instant, where an older agent finds it too. */
+  /** Leaves the files at the last instant. */
   stop(): Promise<void> {
     return this.#inOrder(async () => {
       if (this.#hasDue()) await this.#applyDue(0, AbortSignal.timeout(STOP_MS));

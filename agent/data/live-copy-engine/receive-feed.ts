@@ -1,3 +1,4 @@
+import { FEED_ABILITIES } from '../../../src/previous-release.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { VolumeId } from '../../../src/ids.ts';
 import type { MirrorPart } from '../../../src/interfaces/mirrors.ts';
@@ -53,7 +54,7 @@ export async function receiveFeed(reception: Reception): Promise<void> {
       isAdmitted: () => parts.every((part) => reception.admits(part)),
       check: () => Promise.all(fed.map(({ mirror }) => mirror.rest())),
     });
-    await wire.send({ tag: 'ok', canVerify: true, canRepeat: true, canInflate: true, feed });
+    await wire.send({ tag: 'ok', ...FEED_ABILITIES, feed });
     await receiveRounds(reception, fed);
   } catch (error) {
     wire.refuse(error);

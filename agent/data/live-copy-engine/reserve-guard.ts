@@ -15,7 +15,7 @@ const SLACK_BYTES = MIB;
 const RETRY = { msPerMiB: 5_000, msMax: 3_600_000, freedBytes: 16 * MIB } as const;
 
 export class ReserveGuard {
-  /** The writer decides. One before format 17 never turns it on. */
+  /** The writer decides. */
   isOn = false;
   readonly #dir: string;
   #grownBytes = 0;

@@ -31,7 +31,7 @@ function messageShape() {
       parts: z.array(z.object({ volume: name, source: name, copy: name, token: name })),
       keepsReserve: z.boolean().optional(),
     }),
-    // `keepsReserve` replaces that of `hello`. A holder before format 17 ignores both.
+    // `keepsReserve` replaces that of `hello`.
     // `isUrgent` says that a stopped app waits for this round.
     z.object({
       tag: z.literal('mark'),
@@ -39,14 +39,14 @@ function messageShape() {
       isUrgent: z.boolean().optional(),
     }),
     z.object({ tag: z.literal('data'), part }),
-    // Stands for `data`. Only to a holder whose first `ok` had `canInflate`.
+    // Stands for `data`.
     z.object({ tag: z.literal('deflated'), part }),
     z.object({ tag: z.literal('store'), part, token: name, newNodes: z.int().min(0) }),
     z.object({ tag: z.literal('confirm'), isInstant: z.boolean() }),
-    // Only to a holder whose first `ok` had `canVerify`. The data of `verify`, and of its `ok`, is JSON.
+    // The data of `verify`, and of its `ok`, is JSON.
     z.object({ tag: z.literal('verify'), part }),
     z.object({ tag: z.literal('rescan'), part }),
-    // Only to a holder whose first `ok` had `feed`. With `canRepeat`, `feeds` defaults to the last list. See heartbeat.ts.
+    // `feeds` defaults to the last list. See heartbeat.ts.
     z.object({ tag: z.literal('beat'), feeds: z.array(name).optional() }),
     // From the holder.
     z.object({ tag: z.literal('reset'), part, key: name }),
@@ -54,9 +54,6 @@ function messageShape() {
     z.object({ tag: z.literal('indexed'), part, token: name, lost: z.string().optional() }),
     z.object({
       tag: z.literal('ok'),
-      canVerify: z.boolean().optional(),
-      canRepeat: z.boolean().optional(),
-      canInflate: z.boolean().optional(),
       feed: name.optional(),
     }),
     z.object({ tag: z.literal('error'), isFull: z.boolean(), message: z.string() }),
@@ -202,7 +199,6 @@ export class Wire {
       if (message.tag === 'error')
         throw new PlatformError(message.isFull ? 'disk_full' : 'unavailable', message.message);
       if (message.tag === 'tick') continue;
-      if (message.tag === 'ok' && message.canInflate === true) this.#mayDeflate = true;
       this.#frames.push(frame);
       if (this.#frames.length >= QUEUED_MAX) this.#channel.pause();
       this.#wake();

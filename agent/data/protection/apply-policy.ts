@@ -3,10 +3,8 @@ import type { Backups } from '../../../src/interfaces/backups.ts';
 import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 import type { BackupSchedule } from '../../../src/ledger/backups/backup-types.ts';
 import type { Duty } from '../../../src/ledger/duty.ts';
-import { FORMAT_WITH_PROTECTION } from '../../../src/ledger/format.ts';
 import type { Finding } from '../../../src/data/protection/sight.ts';
 import { nextTick } from '../../../src/dynos/schedule/schedule.ts';
-import { haveUpgraded } from '../../../src/upgraded.ts';
 import { type PlannerParts, PolicyPlanner } from '../../lib/policy-planner.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { authorOf } from '../../../src/data/protection/failover-rules.ts';
@@ -51,9 +49,7 @@ export async function applyPolicy(parts: Parts, duty: Duty, signal: AbortSignal)
     const now = performance.now();
     drainedSince = new Map(draining().map((peer) => [peer, drainedSince.get(peer) ?? now]));
     const newDrains = [...drainedSince].flatMap(([peer, since]) => (now - since < settleMs ? peer : []));
-    const findings = haveUpgraded(localPeer.peers(), FORMAT_WITH_PROTECTION)
-      ? await planner.plan({ settleMs, newDrains })
-      : [];
+    const findings = await planner.plan({ settleMs, newDrains });
     const failures: unknown[] = [];
     for (const finding of wishesFirst(findings)) {
       signal.throwIfAborted();

@@ -122,7 +122,7 @@ export class AgentReplicas implements Replicas {
     const { replication, roles } = this.#must(request).volume;
     if (replication?.engine !== 'postgresql' || roles?.follower?.peer !== to) return;
     const options = { withinMs: CHECK_MS, signal: closing };
-    // An older agent cannot check. The old primary still checks its successor before it follows.
+    // If this fails, the old primary still checks its successor before it follows.
     const isDamaged = await askPeer(mesh, to, rolesService, request, options).catch(() => false);
     const isKnown = (): boolean => {
       const dynos = localPeer.peers().find(({ peer }) => peer === to)?.facts?.dynos ?? [];

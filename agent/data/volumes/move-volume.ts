@@ -7,7 +7,6 @@ import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
 import { mustAllowHold } from '../../../src/ledger/volumes/hold-rules.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { usersOf } from '../../../src/ledger/volumes/shares.ts';
-import { knowsMirrors } from '../../../src/data/live-copies/mirror-hosts.ts';
 import { movedTogether, mustBeMovable } from '../../../src/data/volumes/move-rules.ts';
 import { moveLive } from './live-move.ts';
 import type { VolumeWork, VolumeWorkParts } from './volume-work.ts';
@@ -44,8 +43,7 @@ export function moveVolume(
     for (const each of movedTogether(view, owned))
       for (const user of usersOf(view, each.app, each.volume))
         mustStrandNoFiles(view, peers, user, to, `Cannot move volume "${volume.name}"`);
-    const canPrepare = knowsMirrors(peers.find(({ peer }) => peer === to)?.facts);
-    const isLive = volume.roles === undefined && canPrepare;
+    const isLive = volume.roles === undefined;
     if (!isLive || refs.length === 1) mustBeMovable(view, app, volume);
     if (hasLeader(app, volume, peers) && whyNotOn(view, peers, owned, to) === null) {
       work.say(ref.volume, 'switching to a follower');
@@ -55,7 +53,7 @@ export function moveVolume(
       work.mustHaveNoOneOff(each, true);
       mustAllowHold(view, work.must(each), 'move');
     }
-    if (!isLive && canPrepare) await parts.mirrors.prepare(ref, to);
+    if (!isLive) await parts.mirrors.prepare(ref, to);
     await (isLive ? moveLive(parts, work, refs, to, mustBeDue) : movePacked());
     const see = `See \`kith volumes:info ${volume.name} -a ${app.name}\``;
     // A takeover by this host cannot finish while the move keeps the volumes busy.

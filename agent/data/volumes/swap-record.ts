@@ -1,6 +1,5 @@
 /*
- * The record of a swap lies next to its staged folder, where neither a dyno nor a backup chooses names. An older agent
- * deletes both at its start, so a record never applies to files that dynos have written since.
+ * The record of a swap lies next to its staged folder, where neither a dyno nor a backup chooses names.
  */
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';

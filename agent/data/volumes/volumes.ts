@@ -6,8 +6,8 @@
  * A move has four steps:
  * 1. The request is forwarded to the owner, which builds a mirror on the target while the dynos run (live-move.ts).
  * 2. It writes `volume.hold`. Placement then stops the volume's dynos (`stoppedVolume` in src/dynos/placement/eligible.ts),
- *    and volume-work.ts waits for them to exit. One more round completes the mirror. An older agent instead fetches
- *    the packed folder now, and unpacks it into `.arrived/VOLUME.COPY`, which is never mounted.
+ *    and volume-work.ts waits for them to exit. One more round completes the mirror. For a volume with roles, the target
+ *    instead fetches the packed folder now, and unpacks it into `.arrived/VOLUME.COPY`, which is never mounted.
  * 3. The owner writes `volume.move`.
  * 4. The target makes its copy live, writes `volume.ready` and releases the hold. Only then does the previous
  *    owner discard its copy, or make it a mirror. If the target dies, a user can let that copy take over.
@@ -156,7 +156,6 @@ export class AgentVolumes implements Volumes {
     cancelled.throwIfAborted();
     using _ = addAbortListener(cancelled, () => {
       if (owner === null) this.#copying.cancelBackup(volume);
-      // An older agent refuses this, and packs to the end.
       else this.#ask(owner, { do: 'cancel', app, volume }, STATUS_MS, anyReply).catch(() => undefined);
     });
     if (owner === null) return this.#copying.backup({ app, volume });
@@ -197,7 +196,6 @@ export class AgentVolumes implements Volumes {
   async runningRestores(): Promise<readonly RunningRestore[]> {
     const { localPeer, mesh } = this.#parts;
     const others = localPeer.peers().filter((each) => each.peer !== mesh.self && mesh.isConnected(each.peer));
-    // An older agent refuses the request.
     const lists = others.map((each) =>
       this.#ask(each.peer, { do: 'restores' }, STATUS_MS, restoresShape).catch(() => []),
     );

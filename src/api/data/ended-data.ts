@@ -31,7 +31,6 @@ const WHY: Readonly<Record<Loss, string>> = {
   no_room: "its host's disk has no room above its reserve",
   unreadable: 'its host could not read the files',
   unlisted: 'they are too many, or their names are not plain UTF-8',
-  older_agent: 'its host runs an older version of Kith',
 };
 
 /** Follows from the dyno alone, so that a command can name the copy before it exists. */

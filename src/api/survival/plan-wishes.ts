@@ -1,7 +1,6 @@
 import { PlatformError } from '../../errors.ts';
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import { FORMAT_WITH_MIRRORS } from '../../ledger/format.ts';
 import type { View } from '../../ledger/view.ts';
 import { failsOver } from '../../ledger/volumes/holders.ts';
 import type { MirrorWish } from '../../ledger/volumes/mirror-types.ts';
@@ -9,7 +8,6 @@ import { tiedVolumes, type OwnedVolume } from '../../ledger/volumes/tied-volumes
 import { whyNotMirrorOn } from '../../data/live-copies/mirror-hosts.ts';
 import { mustNotBeLost } from '../data/volume.ts';
 import { FAILOVER_HOSTS_MIN, hostCount } from './live-copy.ts';
-import { mustHaveUpgraded } from '../../upgraded.ts';
 import { failoverChoice } from '../../ledger/protection/opt-outs.ts';
 
 /** Null keeps the earlier setting. */
@@ -59,7 +57,6 @@ export function planWishes(
   const startsFailover = wish.failover === 'auto' && !volumes.every(({ volume }) => failsOver(volume));
 
   for (const { app, volume } of added) mustNotBeLost(view, app, volume);
-  if (added.length > 0 || startsFailover) mustHaveUpgraded(peers, FORMAT_WITH_MIRRORS, 'live copies');
   if (startsFailover && !leavesMode) mustHaveWitness(view, owned);
   const why =
     wish.peer === null || wish.peer === named ? null : whyNotMirrorOn(view, peers, owned, wish.peer);

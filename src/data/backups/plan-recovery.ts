@@ -37,7 +37,6 @@ export function planRecovery(
   if (ready && handover !== undefined && from !== null && asked.replaces === from.peer)
     return { tag: 'promoted' };
   if (!ready && from !== null && isReachable(present, from.peer)) {
-    // An older agent does not report the folder that the move left, and cannot continue with it.
     const seed = present.peers.find(({ peer }) => peer === from.peer)?.facts?.mirrors?.[volume.id];
     return handover?.cause === 'switch' && seed?.ageSeconds !== undefined && wantsMirror
       ? { tag: 'mirror', peer: from.peer, at: Math.min(handover.at, present.now) }

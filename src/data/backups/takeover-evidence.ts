@@ -41,7 +41,7 @@ export function takeoverEvidence(
   const risk = `${cutOff}. If the others still run, this command splits the cluster, and the writes of one side will be set aside`;
   return {
     warnings: [risk, ofHost],
-    refusal: view.safeguards.has('strict-takeovers') ? refusalOf(view, step, cutOff) : null,
+    refusal: refusalOf(view, step, cutOff),
   };
 }
 

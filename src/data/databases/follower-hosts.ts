@@ -5,13 +5,11 @@ import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { isSingleton } from '../../ledger/apps/placement-rules.ts';
-import { FORMAT_WITH_FOLLOWERS } from '../../ledger/format.ts';
 import type { View } from '../../ledger/view.ts';
 import { mountedBy, sharesFrom } from '../../ledger/volumes/shares.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { diskTrouble, FLOOR_MIB } from '../../lib/limits/disk-need.ts';
 import { runsStack } from '../../stacks.ts';
-import { olderMembers } from '../../upgraded.ts';
 import { SERVER_COMMAND } from '../../lib/databases/takes-orders.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
@@ -77,12 +75,6 @@ export function whyNotOn(
   { app, volume }: { readonly app: App; readonly volume: Volume },
   peer: PeerId,
 ): string | null {
-  // An older agent takes any dyno of a server for its primary.
-  const [older] = olderMembers(
-    peers.filter((each) => volume.roles === undefined || each.peer === peer),
-    FORMAT_WITH_FOLLOWERS,
-  );
-  if (older !== undefined) return `"${older.name}" runs an older version of Kith`;
   const { verdict, facts = null } = peers.find((each) => each.peer === peer) ?? {};
   const primary = peers.find((each) => each.peer === writerOf(volume))?.facts ?? null;
   if (primary === null) return "the primary's host is not reachable";
@@ -99,7 +91,7 @@ export function witnessHosts(
 ): readonly PeerId[] {
   const able = peers
     .flatMap(({ verdict, facts }) => (verdict === 'alive' ? (facts ?? []) : []))
-    .filter((facts) => knowsFollowers(facts) && diskTrouble(facts.disk) === null);
+    .filter((facts) => diskTrouble(facts.disk) === null);
   return bestFirst(able, [({ draining }) => !draining, nearTo(places, [primary])]);
 }
 
@@ -130,8 +122,4 @@ function spareMiB({ capacity, dynos }: PeerFacts, { id }: App): number {
 
 function unusedMiB(host: PeerFacts, app: App): number {
   return spareMiB(host, app) - unreservedIn(host.dynos);
-}
-
-function knowsFollowers({ format = 1 }: PeerFacts): boolean {
-  return format >= FORMAT_WITH_FOLLOWERS;
 }

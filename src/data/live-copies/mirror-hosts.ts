@@ -6,7 +6,6 @@ import type { PeerId, ProcessType } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { quantityOf } from '../../ledger/apps/placement-rules.ts';
-import { FORMAT_WITH_MIRRORS } from '../../ledger/format.ts';
 import { slugFor } from '../../ledger/releases/type-images.ts';
 import { folderObstacle } from '../../lib/reports/folder-state.ts';
 import type { View } from '../../ledger/view.ts';
@@ -141,10 +140,6 @@ export function tiedUsers(view: View, owned: OwnedVolume): readonly User[] {
   return [...new Map(users.map((user) => [`${user.app.id} ${user.type}`, user])).values()];
 }
 
-export function knowsMirrors(facts: PeerFacts | null | undefined): boolean {
-  return (facts?.format ?? 1) >= FORMAT_WITH_MIRRORS;
-}
-
 export function whyPinned(view: View, owned: OwnedVolume): string | null {
   const pinned = tiedUsers(view, owned).find(({ app, type }) => app.pins.has(type));
   return pinned === undefined ? null : `${pinned.type} of "${pinned.app.name}" is pinned to its host`;
@@ -172,7 +167,6 @@ function hasRefused(host: PeerFacts | null, { volume }: Pick<OwnedVolume, 'volum
 
 function obstacle(facts: PeerFacts | null): string | null {
   if (facts === null) return 'is not reachable';
-  if (!knowsMirrors(facts)) return 'runs an older version of Kith';
   if (facts.draining) return 'is draining';
   const trouble = diskTrouble(facts.disk);
   return trouble && `has a disk that ${trouble}`;

@@ -1,7 +1,6 @@
 import { peerRef } from '../../api/peer-names.ts';
 import { FAILOVER_HOSTS_MIN, hostCount } from '../../api/survival/live-copy.ts';
 import type { PeerId } from '../../ids.ts';
-import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
 import { copyChoice, failoverChoice } from '../../ledger/protection/opt-outs.ts';
 import { policyOf } from '../../ledger/protection/policy.ts';
 import { failsOver, mirrorOf, writerOf } from '../../ledger/volumes/holders.ts';
@@ -12,7 +11,7 @@ import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
 import { areNear, placesOf } from '../../hosts/nearness/places.ts';
 import { canNeverRun, lastingObstacle, whyNotBegin } from './failover-rules.ts';
 import type { Room } from './room.ts';
-import { dynosOn, type Finding, isNew, isOfServer, liveHost, type Sight, subjectOfVolume } from './sight.ts';
+import { type Finding, isNew, isOfServer, liveHost, type Sight, subjectOfVolume } from './sight.ts';
 
 /** Volumes that are mounted together. They share one holder and one mode. */
 export type Group = readonly [OwnedVolume, ...OwnedVolume[]];
@@ -133,15 +132,14 @@ function* planCopy(
   if (whyManual !== null && policyOf(view).hasFailover && hostCount(view) >= FAILOVER_HOSTS_MIN)
     yield { tag: 'gap', subject, text: `does not fail over, because ${whyManual}` };
   const isDue = (whyManual === null) !== failsOver(volume);
-  // Roles that are still in sync from before would let an older agent take over from dynos that have dropped their leases.
+  // Under roles that are still in sync from before, the dynos have dropped their leases.
   const isLeavingSync = !failsOver(volume) && volume.mirror?.roles?.isInSync === true;
-  const restarts = (liveHost(sight, writerOf(volume))?.format ?? 1) < FORMAT_WITH_PLEDGES;
-  const switches = isDue && !isLeavingSync && (!restarts || mayRestart(sight, owned));
+  const switches = isDue && !isLeavingSync;
   if (isDue && !switches)
     yield {
       tag: 'wait',
       subject,
-      text: `changes its failover once its ${isLeavingSync ? 'hosts have agreed' : 'dynos have settled'}`,
+      text: 'changes its failover once its hosts have agreed',
     };
   const isAuto = switches !== failsOver(volume);
   const isOwn = copyChoice(volume) === 'own';
@@ -169,17 +167,6 @@ function* planCopy(
       inherits: isOwn ? 'failover' : 'all',
     },
     texts.join(', and ') || 'keeps its live copy',
-  );
-}
-
-/** A restart during a program's first start can leave its database half made. */
-function mayRestart(sight: Sight, owned: OwnedVolume): boolean {
-  const { now, settleMs } = sight;
-  if (settleMs === null) return true;
-  // Dynos that wait for a lease never settle.
-  const isStuck = failsOver(owned.volume) && !isNew(sight, owned);
-  return dynosOn(sight, owned).every(({ phase, since }) =>
-    phase === 'up' ? Math.abs(now - since) >= settleMs : phase === 'crashed' || isStuck,
   );
 }
 

@@ -15,13 +15,11 @@ import { fromValues } from '../../lib/collections/from-values.ts';
 import type { PeerId, VolumeId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { CommandOf } from '../../ledger/command.ts';
-import { FORMAT_WITH_HOMES } from '../../ledger/format.ts';
 import { mirrorOf, writerOf } from '../../ledger/volumes/holders.ts';
 import { homeOf, isAway } from '../../ledger/volumes/home-of.ts';
 import type { Home } from '../../ledger/volumes/home-types.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
-import { haveUpgraded } from '../../upgraded.ts';
 import { roomFor } from '../live-copies/mirror-hosts.ts';
 import { RETURN_WAIT, returnWaitMs, whyAway, whyHomeUnfit, type HomeSight } from './why-away.ts';
 
@@ -113,7 +111,7 @@ export function failureRecord(owned: OwnedVolume, peer: PeerId, at: number): Hom
   return recordOf(owned, { peer, cause: 'failed', failures });
 }
 
-/** What to write after a user's move. A volume without a record is at home anyway, and older agents get no new op. */
+/** What to write after a user's move. A volume without a record is at home anyway. */
 export function choiceRecord({ app, volume }: OwnedVolume, peer: PeerId): HomeCommand | null {
   if (volume.home === undefined) return null;
   return { type: 'volume.home', app: app.id, volume: volume.id, home: { peer, cause: 'chosen' } };
@@ -124,15 +122,15 @@ function dueRecord(sight: HomeSight, owned: OwnedVolume, at: number): HomeComman
   const { volume } = owned;
   const { home } = volume;
   const found = volume.ready ? recordOf(owned, { peer: writerOf(volume), cause: 'found' }) : null;
-  if (home === undefined) return peers.every(knowsHomes) ? found : null;
+  if (home === undefined) return found;
   if (home.peer === writerOf(volume)) {
     const { peer, cause, failures } = home;
     return cause === 'failed' && volume.ready && failures
       ? recordOf(owned, { peer, cause: 'returned', failures })
       : null;
   }
-  // The home was removed, or an older agent may have moved the volume for a user.
-  if (!isAway(view, volume) || !haveUpgraded(peers, FORMAT_WITH_HOMES)) return found;
+  // The home was removed.
+  if (!isAway(view, volume)) return found;
   const isCounted = home.failures?.stay === stayOf(volume);
   // A copy that does not fit moves on, and would otherwise be sent here again every minute.
   const held = peers.find(({ peer }) => peer === home.peer)?.facts?.mirrors?.[volume.id];
@@ -154,10 +152,6 @@ function hasFailed({ peers }: HomeSight, { app, volume }: OwnedVolume, home: Pee
     disk?.trouble !== undefined ||
     dynos.some((dyno) => dyno.app === app.id && dyno.replica?.hasFailed === true)
   );
-}
-
-function knowsHomes({ facts, remembered }: HomeSight['peers'][number]): boolean {
-  return ((facts ?? remembered)?.format ?? 1) >= FORMAT_WITH_HOMES;
 }
 
 function hasSecondCopy({ mirror, roles }: Volume): boolean {

@@ -5,7 +5,6 @@ import type { OneOffFact } from '../../facts.ts';
 import type { AppId, PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { FORMAT_WITH_HOMES } from '../../ledger/format.ts';
 import { newestOutcome } from '../../ledger/outcomes/outcome-of.ts';
 import type { View } from '../../ledger/view.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
@@ -14,7 +13,6 @@ import { tiedVolumes, type OwnedVolume } from '../../ledger/volumes/tied-volumes
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { roomFor, tiedUsers, whyNotMirrorOn, whyNotRunOn, whyPinned } from '../live-copies/mirror-hosts.ts';
 import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
-import { olderMembers } from '../../upgraded.ts';
 
 export const RETURN_WAIT = { firstMs: 60_000, maxMs: 24 * 3_600_000 } as const;
 
@@ -43,8 +41,6 @@ export function whyAway(sight: HomeSight, owned: OwnedVolume): string | null {
 /** The reasons that begin the wait anew, and that keep the copy where it is. */
 export function whyHomeUnfit(view: View, peers: Peers, owned: OwnedVolume): string | null {
   const home = homeOf(view, owned.volume);
-  const [older] = olderMembers(peers, FORMAT_WITH_HOMES);
-  if (older !== undefined) return `"${older.name}" runs an older version of Kith`;
   const unable = isServer(owned.volume)
     ? whyNotOn(view, peers, owned, home)
     : (whyNotMirrorOn(view, peers, owned, home) ?? whyNotRunOn(view, peers, owned, home));

@@ -1,6 +1,5 @@
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import { FORMAT_WITH_FOLLOWERS } from '../../ledger/format.ts';
 import type { History } from '../../ledger/wal-history/history-types.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
@@ -20,9 +19,7 @@ export function chooseKeeper(
   const lacksRoom = ({ facts }: PeerStatus): boolean =>
     target === null && (facts?.disk === undefined ? 0 : backupRoomMiB(facts.disk)) < serverMiB;
   const mostMiB = Math.max(...peers.filter(({ verdict }) => verdict === 'alive').map(freeMiB));
-  const able = peers.filter(
-    ({ verdict, facts }) => verdict === 'alive' && (facts?.format ?? 1) >= FORMAT_WITH_FOLLOWERS,
-  );
+  const able = peers.filter(({ verdict, facts }) => verdict === 'alive' && facts !== null);
   const [best = null] = bestFirst(able, [
     ({ facts }) => target !== null || facts?.disk?.trouble === undefined,
     (status) => !lacksRoom(status),

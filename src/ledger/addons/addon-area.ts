@@ -60,7 +60,7 @@ export const addonArea: Area<AddonBody | ProviderBody, AddonCommand | ProviderCo
     'addon.rotate': { home: atApp, decide: askRotation },
     'addon.rotated': { home: atApp, decide: advanceRotation },
     'addon.destroy': { home: atApp, decide: destroyAddon },
-    // Concurrent writes are harmless here, and a home peer on an older version would not know these commands.
+    // Concurrent writes are harmless here.
     'addon.dump': { home: anywhere, decide: storeDump },
     'addon.replace': { home: anywhere, decide: storeReplaced },
     'addon.discard': { home: anywhere, decide: discardDump },

@@ -1,12 +1,5 @@
 import type { Duty } from '../duty.ts';
-import {
-  FORMAT_WITH_SAFE_DEFAULTS,
-  FORMAT_WITH_SITES,
-  FORMAT_WITH_MIRRORS,
-  FORMAT_WITH_PROTECTION,
-  FORMAT_WITH_UPKEEP,
-  FORMAT_WITH_VERIFIED_COPIES,
-} from '../format.ts';
+import { FORMAT_WITH_SAFE_DEFAULTS } from '../format.ts';
 import { isRehearsal } from '../settings/standing.ts';
 import type { View } from '../view.ts';
 import type { BackupRun, BackupSchedule, BackupSubject } from './backup-types.ts';
@@ -21,17 +14,10 @@ export function backupDuties(view: View): readonly Duty[] {
     .map((schedule) => ({
       kind: 'backup',
       key: PREFIX + schedule.id,
-      format: isSpared(view, schedule.target) ? FORMAT_WITH_SAFE_DEFAULTS : formatOfSchedule(schedule),
+      ...(isSpared(view, schedule.target) && { format: FORMAT_WITH_SAFE_DEFAULTS }),
     }));
   if (duties.length === 0 || policyOf(view).proofDays === 0) return duties;
-  return [...duties, { kind: 'proof', key: 'proof', format: FORMAT_WITH_PROTECTION, needsDisk: true }];
-}
-
-/** The first version that can run a schedule. */
-export function formatOfSchedule({ subject, target, repository }: BackupSchedule): number {
-  if (target.type === 'site') return FORMAT_WITH_SITES;
-  if (repository === undefined) return FORMAT_WITH_UPKEEP;
-  return subject.type === 'cluster' ? FORMAT_WITH_VERIFIED_COPIES : FORMAT_WITH_MIRRORS;
+  return [...duties, { kind: 'proof', key: 'proof', needsDisk: true }];
 }
 
 export function backupScheduleOf(view: View, { key }: Duty): BackupSchedule | undefined {

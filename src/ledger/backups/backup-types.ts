@@ -197,18 +197,18 @@ export type BackupsView = {
 export type BackupBody =
   | { readonly kind: 'backup.schedule'; readonly schedule: BackupSchedule }
   | { readonly kind: 'backup.run'; readonly outcome: BackupOutcome }
-  /** Separate kinds hide restic's schedules and snapshots from older agents, which would take them for archives. */
+  /** restic's schedules and snapshots. */
   | { readonly kind: 'restic.schedule'; readonly schedule: BackupSchedule }
   | { readonly kind: 'restic.run'; readonly outcome: BackupOutcome }
   | { readonly kind: 'restic.check'; readonly check: BackupCheck }
   | { readonly kind: 'backup.proof'; readonly proof: Proof }
-  /** A proof whose subject is the cluster, which older agents could not parse. */
+  /** A proof whose subject is the cluster. */
   | { readonly kind: 'backup.cluster-proof'; readonly proof: Proof }
   /** Replaces the set of targets in which nothing expires, each named by its `placeId`. */
   | { readonly kind: 'backup.spare'; readonly places: readonly string[] }
   /** Replaces the list of backups that are missing from the place with this `placeId`. */
   | { readonly kind: 'backup.missing'; readonly place: string; readonly runs: readonly MissingRun[] }
-  /** A schedule of either engine whose target is a backup site, which older agents could not parse. */
+  /** A schedule of either engine whose target is a backup site. */
   | { readonly kind: 'backup.site-schedule'; readonly schedule: BackupSchedule }
   /** Removes the runs that are its parents. */
   | { readonly kind: 'backup.forget' };

@@ -1,6 +1,5 @@
 import { dequal } from 'dequal';
 import type { CommandOf } from '../command.ts';
-import { draftRef } from '../draft-ref.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
@@ -33,12 +32,7 @@ function scheduleDrafts(
   if (schedule.target.type === 'site') return [{ parents, body: { kind: 'backup.site-schedule', schedule } }];
   if (schedule.repository === undefined) return [{ parents, body: { kind: 'backup.schedule', schedule } }];
   const body = { kind: 'restic.schedule', schedule } as const;
-  if (before === undefined || before.repository !== undefined) return [{ parents, body }];
-  // Older agents see only the first op, and stop writing archives.
-  return [
-    { parents, body: { kind: 'backup.schedule', schedule: { ...before, isEnded: true } } },
-    { parents: [draftRef(0)], body },
-  ];
+  return [{ parents, body }];
 }
 
 export function recordBackup(

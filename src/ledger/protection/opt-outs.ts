@@ -1,6 +1,6 @@
 /*
  * The policy writes ordinary wishes and schedules, and marks them as inherited. One without the mark is a user's choice,
- * which the policy never replaces. So an opt-out needs no separate record, and older clients and agents can make one.
+ * which the policy never replaces. So an opt-out needs no separate record.
  */
 import { dequal } from 'dequal';
 import type { BackupSchedule, BackupSubject } from '../backups/backup-types.ts';

@@ -4,7 +4,6 @@ import { anywhere, type Area } from '../area.ts';
 import { bytes, count, name } from '../body-fields.ts';
 import { headsOf } from '../register.ts';
 import type { ProtectionBody, ProtectionCommand } from './protection-types.ts';
-import { FORMAT_WITH_PROTECTION } from '../format.ts';
 import { markStep, settingWrittenBy } from '../upgrades/step-write.ts';
 
 const policyShape = z.object({
@@ -37,9 +36,7 @@ export const protectionArea: Area<ProtectionBody, ProtectionCommand> = {
     }),
   },
   duties: ({ protection }) =>
-    protection === undefined
-      ? []
-      : [{ kind: 'protection', key: 'protection', format: FORMAT_WITH_PROTECTION, needsDisk: true }],
+    protection === undefined ? [] : [{ kind: 'protection', key: 'protection', needsDisk: true }],
   commands: {
     'protection.set': {
       home: anywhere,

@@ -44,7 +44,7 @@ export function silenceVolume(
   return [{ parents: headsOf(state.silence), body: { kind: 'volume.silence', app, volume: id, isSilenced } }];
 }
 
-/** Writes ordinary moves, which older agents understand. */
+/** Writes ordinary moves. */
 export function handOver(fold: Fold, { to, parts }: CommandOf<'volume.handOver'>): readonly OpDraft[] {
   return parts.map(({ app, volume: id, source, copy, handover, hold }): OpDraft => {
     const { state, volume } = mustVolume(fold, app, id);

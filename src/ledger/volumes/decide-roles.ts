@@ -68,7 +68,7 @@ export function publishRoles(
   ];
 }
 
-/** Makes the volume an ordinary one again, by a move to where it is. Older agents understand that. */
+/** Makes the volume an ordinary one again, by a move to where it is. */
 export function endRoles(
   fold: Fold,
   { app, volume: id, by }: CommandOf<'volume.endRoles'>,

@@ -151,7 +151,7 @@ export function moveVolume(
   return [moveDraft(app, id, state, { to, from: volume.place })];
 }
 
-/** Writes an ordinary move, which older agents understand. */
+/** Writes an ordinary move. */
 export function recoverVolume(
   fold: Fold,
   { app, volume: id, from, to, recovery, awaited }: CommandOf<'volume.recover'>,

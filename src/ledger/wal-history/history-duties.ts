@@ -1,6 +1,5 @@
 import type { AppId } from '../../ids.ts';
 import type { Duty } from '../duty.ts';
-import { FORMAT_WITH_FOLLOWERS } from '../format.ts';
 import type { View } from '../view.ts';
 
 const PREFIX = 'history/';
@@ -9,7 +8,7 @@ const PREFIX = 'history/';
 export function historyDuties(view: View): readonly Duty[] {
   return [...view.histories]
     .filter(([app, { stores }]) => keepsHistory(view, app) || stores.length > 0)
-    .map(([app]) => ({ kind: 'history', key: PREFIX + app, format: FORMAT_WITH_FOLLOWERS }));
+    .map(([app]) => ({ kind: 'history', key: PREFIX + app }));
 }
 
 export function serverOfDuty({ key }: Duty): AppId {

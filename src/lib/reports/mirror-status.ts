@@ -1,6 +1,5 @@
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import { FORMAT_WITH_VERIFIED_COPIES } from '../../ledger/format.ts';
 import { mirrorOf, seedOf, writerOf } from '../../ledger/volumes/holders.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import type { MirrorFact, VerificationFact } from '../reports/mirror.ts';
@@ -25,7 +24,7 @@ export type MirrorStatus = {
   readonly isDamaged: boolean;
   readonly hasLostRounds: boolean;
   readonly verification: VerificationFact | null;
-  /** Until then, an earlier copy may have the only whole version of a file. True if an agent is too old to verify. */
+  /** Until then, an earlier copy may have the only whole version of a file. */
   readonly isKnownWhole: boolean;
 };
 
@@ -50,12 +49,6 @@ export function mirrorStatus(peers: readonly PeerStatus[], volume: Volume): Mirr
     problem = null,
     verification = null,
   } = factAt(writerOf(volume)) ?? {};
-  const isTooOld = peers.some(
-    ({ peer: each, facts }) =>
-      [peer, writerOf(volume)].includes(each) &&
-      facts != null &&
-      (facts.format ?? 1) < FORMAT_WITH_VERIFIED_COPIES,
-  );
   return {
     peer,
     isReachable: live.has(peer),
@@ -65,9 +58,7 @@ export function mirrorStatus(peers: readonly PeerStatus[], volume: Volume): Mirr
     hasLostRounds: factAt(peer)?.hasLostRounds === true,
     verification,
     isKnownWhole:
-      verification === null
-        ? isTooOld
-        : verification.verifiedAt !== null && verification.damaged.length === 0,
+      verification !== null && verification.verifiedAt !== null && verification.damaged.length === 0,
     sentBytes,
     totalBytes,
     copiedBytes,

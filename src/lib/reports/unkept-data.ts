@@ -59,19 +59,42 @@ export function unkeptPaths({ folder, databases }: UnkeptData): readonly string[
   return databases.length === 0 ? [folder] : databases.map((name) => pathIn(folder, name));
 }
 
-const CACHE_FOLDER = /\/(\.?caches?|te?mp|node_modules|__pycache__)(\/|$)/i;
+const CACHE_FOLDERS = ['cache', 'caches', '.cache', '.caches', 'tmp', 'temp', 'node_modules', '__pycache__'];
+/** No search for databases enters these. One that begins with a slash counts only at the root. */
+export const SKIPPED_FOLDERS: readonly string[] = [
+  ...CACHE_FOLDERS,
+  '.git',
+  '.heroku',
+  'site-packages',
+  'vendor/bundle',
+  '/usr/lib',
+  '/usr/include',
+  '/usr/share/doc',
+  '/usr/local/bundle',
+  '/usr/local/go',
+];
 /** As in Rails' `production_cache.sqlite3`. Its `production_cable.sqlite3` holds only messages on their way. */
 const CACHE_FILE = /(^|[._-])cache([._-]|$)|_cable\.sqlite3$/i;
 
 export function isCachePath(path: string): boolean {
-  return CACHE_FOLDER.test(path) || CACHE_FILE.test(nameOfPath(path));
+  return isInAny(CACHE_FOLDERS, path.toLowerCase()) || CACHE_FILE.test(nameOfPath(path));
+}
+
+export function isSkippedPath(path: string): boolean {
+  return isInAny(SKIPPED_FOLDERS, path) || isCachePath(path);
+}
+
+function isInAny(folders: readonly string[], path: string): boolean {
+  return folders.some((folder) =>
+    folder.startsWith('/') ? `${path}/`.startsWith(`${folder}/`) : `${path}/`.includes(`/${folder}/`),
+  );
 }
 
 /** A dyno's removal waits for a copy of this much. Larger data is copied afterwards. */
 export const TRASHED_BYTES_MAX = 1024 ** 3;
 
 /** Why data does not go to the trash. */
-export const LOSSES = ['too_large', 'no_room', 'unreadable', 'unlisted', 'older_agent'] as const;
+export const LOSSES = ['too_large', 'no_room', 'unreadable', 'unlisted'] as const;
 export type Loss = (typeof LOSSES)[number];
 
 /** What the trash has of a dyno's data, and what it lacks. */

@@ -5,6 +5,8 @@ import { expect, test, vi } from 'vitest';
 import { FileHost } from '../../../agent/data/backups/browsing/file-host.ts';
 import { addMissing } from '../../../agent/data/backups/browsing/write-file.ts';
 import { VolumeFolders } from '../../../agent/data/volumes/volume-folders.ts';
+import { setAsideFolders } from '../../../agent/lib/files/disk-copies.ts';
+import { sourceIdOf } from '../../../src/api/files/file-sources.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
 import { swapped } from '../../../src/data/roles/changes.ts';
@@ -136,7 +138,8 @@ test('only the writer restores a missing file beside the running app', async () 
 test('no restore replaces one file of a database, or a folder with only its replaced files', async () => {
   const { host, root, upload } = await fileHost();
   await upload();
-  const [source] = (await host.answer({ do: 'setAside' })).reply as [string];
+  const [folder = ''] = await setAsideFolders(join(root, '../..'));
+  const source = sourceIdOf({ peer: AT_A.peer, folder });
   await expect(host.answer({ do: 'pack', source, path: '' })).rejects.toThrow(
     'only the files that were replaced',
   );

@@ -112,7 +112,7 @@ describe('the holder claims the place of a lost writer', () => {
     ['at once if it has won a tied volume', { claim: () => 'begun' }, 0],
     ['later after its own reboot', REBOOTED, 180],
     ['later with a damaged file', { isHeldDamaged: () => true }, 180],
-    ['later if the mirror has grown old meanwhile', OLD, 180],
+    ['later if the mirror has grown old meanwhile', OLD, 280],
     ['never if it is one round behind the confirmed position', { heldPosition: () => POSITION - 1 }, null],
     ['never with an incomplete mirror', { heldAgeMs: () => Infinity }, null],
     ['never with a bad disk', diskOf(HOLDER, 'full'), null],

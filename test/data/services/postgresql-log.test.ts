@@ -54,7 +54,7 @@ async function connect(url: string): Promise<Client> {
 
 test("logs a slow statement for its app, without a restart and with an admin's threshold", async () => {
   await query(admin, `ALTER SYSTEM SET log_min_duration_statement = '200ms'`);
-  await setLogging(await connect(admin), true);
+  await setLogging(await connect(admin));
   await expect.poll(shop.inspect, POLL).toMatchObject({ logs_to_app: true });
   const client = await connect(shop.url);
   await client.query(`SELECT pg_sleep(0.3), $1::text, -- hush\n $a$\nhush$a$`, ['hush']);
@@ -134,15 +134,13 @@ test('lists and resets the statements of one add-on, and leaves no extension beh
   expect(await query(admin, 'SELECT extname FROM pg_extension')).toEqual([{ extname: 'plpgsql' }]);
 });
 
-test("removes only Kith's settings, and says what a server without the library needs", async () => {
-  await setLogging(await connect(admin), false);
+test("removes only Kith's settings beside an admin's prefix, and says what a server without the library needs", async () => {
   const stored = `SELECT name FROM pg_file_settings WHERE sourcefile LIKE '%auto.conf'`;
-  expect(await query(admin, stored)).toEqual([{ name: 'log_min_duration_statement' }]);
   await query(admin, 'ALTER SYSTEM RESET ALL');
   await query(admin, 'ALTER SYSTEM SET log_lock_waits = on');
-  await setLogging(await connect(admin), true);
+  await setLogging(await connect(admin));
   await query(admin, `ALTER SYSTEM SET log_line_prefix = '%m '`);
-  await setLogging(await connect(admin), false);
+  await setLogging(await connect(admin));
   expect(await query(admin, stored)).toEqual([{ name: 'log_lock_waits' }, { name: 'log_line_prefix' }]);
   await query(admin, 'ALTER SYSTEM SET shared_preload_libraries = auto_explain');
   await service.stop();

@@ -20,9 +20,7 @@ import { PlatformError } from '../../../../src/errors.ts';
 import type { PeerId } from '../../../../src/ids.ts';
 import type { FileBrowser, FileContent, Search, Upload } from '../../../../src/interfaces/file-browser.ts';
 import type { VolumeRef } from '../../../../src/interfaces/volumes.ts';
-import { FORMAT_WITH_FILE_ACCESS, FORMAT_WITH_WAYS_BACK } from '../../../../src/ledger/format.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
-import { mustHaveUpgraded, olderMembers } from '../../../../src/upgraded.ts';
 import { askPeer, openStream } from '../../../lib/peer-service/ask.ts';
 import { readHead } from '../../../lib/peer-service/read-head.ts';
 import { parseReply } from '../../../lib/peer-service/reply-line.ts';
@@ -55,14 +53,6 @@ const LINK_MS = 10_000;
 const TRANSFER_MS = 14 * 24 * 3_600_000;
 /** Time for a host to send what it has found when a search ends. */
 const ANSWER_MS = 5_000;
-/** The requests that need FORMAT_WITH_WAYS_BACK. */
-const LATER_FEATURES: Partial<Record<FileRequest['do'], string>> = {
-  find: 'searches for files',
-  lookUp: 'searches for files',
-  rename: 'requests to rename files',
-  delete: 'requests to delete files',
-  undelete: 'requests to undelete files',
-};
 
 export class AgentFileBrowser implements FileBrowser {
   readonly #parts: BrowserParts;
@@ -156,7 +146,7 @@ export class AgentFileBrowser implements FileBrowser {
   }
 
   async #find(source: FileSource, name: string, withinMs: number): Promise<FindReply> {
-    const reader = await this.#readerOf(source, FORMAT_WITH_WAYS_BACK);
+    const reader = await this.#readerOf(source);
     const keeper = source.kind === 'backup' && source.copy.kind === 'scheduled' ? source.copy.peer : null;
     // Waiting for a host that is off would use up the time.
     mustReachPeer(this.#parts, keeper ?? reader);
@@ -165,14 +155,13 @@ export class AgentFileBrowser implements FileBrowser {
   }
 
   /** A backup is best read on the host that keeps it. If no host is fit, this one tries and reports the reason. */
-  async #readerOf(source: FileSource, format: number = FORMAT_WITH_FILE_ACCESS): Promise<PeerId> {
+  async #readerOf(source: FileSource): Promise<PeerId> {
     if (source.kind !== 'backup') return source.peer;
     const parts = this.#parts;
     const [self, peers] = [parts.localPeer.self, parts.localPeer.peers()];
-    const older = olderMembers(peers, format).map(({ peer }) => peer);
     const needsRestic = snapshotIn(source.copy, source.volume) !== undefined;
     for (const peer of new Set([source.copy.peer ?? self, self, ...peers.map((each) => each.peer)])) {
-      if (!isPeerAlive(parts, peer) || older.includes(peer)) continue;
+      if (!isPeerAlive(parts, peer)) continue;
       if (!needsRestic || (await resticVersionOn(parts, peer).catch(() => null)) !== null) return peer;
     }
     return self;
@@ -187,12 +176,6 @@ export class AgentFileBrowser implements FileBrowser {
     }
     await localPeer.when(() => isPeerAlive(this.#parts, peer), { withinMs: LINK_MS, signal: closing });
     mustReachPeer(this.#parts, peer);
-    const feature = LATER_FEATURES[request.do];
-    mustHaveUpgraded(
-      localPeer.peers().filter((each) => each.peer === peer),
-      feature === undefined ? FORMAT_WITH_FILE_ACCESS : FORMAT_WITH_WAYS_BACK,
-      feature ?? 'the file browser',
-    );
     const options = { withinMs, host, signal: AbortSignal.any([closing]) };
     if (request.do !== 'read' && request.do !== 'pack' && request.do !== 'write')
       return { reply: await askPeer(mesh, peer, fileService, request, options) };

@@ -11,7 +11,6 @@ import {
   type DiskSource,
   type FileSource,
   findFileSource,
-  sourceIdOf,
 } from '../../../../src/api/files/file-sources.ts';
 import type { FileChangeResource, FileDeletionResource } from '../../../../src/api/files/file-types.ts';
 import type { RawEntry } from '../../../../src/api/files/folder-page.ts';
@@ -24,7 +23,6 @@ import { failsOver } from '../../../../src/ledger/volumes/holders.ts';
 import { PROMISE_MS } from '../../../../src/lib/limits/lease-waits.ts';
 import { whyUnwritable } from '../../../../src/data/volumes/why-unwritable.ts';
 import { unpackArchive } from '../../lib/volume-tar.ts';
-import { listedFolders, setAsideFolders } from '../../../lib/files/disk-copies.ts';
 import { isNoSpace } from '../../../lib/files/no-space.ts';
 import { formatReply, type Outcome } from '../../../lib/peer-service/reply-line.ts';
 import type { StreamReply } from '../../../lib/peer-service/serve.ts';
@@ -77,7 +75,6 @@ export class FileHost {
   }
 
   async #answer(asked: FileRequest): Promise<StreamReply<unknown>> {
-    if (asked.do === 'setAside') return { reply: await this.#setAside() };
     const source = await this.#find(asked.source);
     if (asked.do === 'restore') return { reply: await this.#restore(source, asked.path, asked.into) };
     if (asked.do === 'find')
@@ -106,13 +103,6 @@ export class FileHost {
     if (source.kind === 'unclear') await (await pin(this.#rootOf(source), asked.path, ['file'])).close();
     if (source.kind === 'replaced') await mustBeComplete(this.#rootOf(source), asked.path, signal);
     return { reply: null, out: await packEntry(this.#rootOf(source), asked.path) };
-  }
-
-  /** Only agents below format 20 ask for this. */
-  async #setAside(): Promise<readonly string[]> {
-    const { dir, localPeer } = this.#parts;
-    const known = (await setAsideFolders(dir.path)).filter((folder) => /^\.(?:trash|kept)\//.test(folder));
-    return listedFolders(known).map((folder) => sourceIdOf({ peer: localPeer.self, folder }));
   }
 
   async #search(source: FileSource, matches: NameMatcher, withinMs: number): Promise<FindReply> {

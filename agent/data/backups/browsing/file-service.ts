@@ -17,7 +17,6 @@ export const LOOK_UP_MS = 5_000;
 
 const source = z.string();
 const request = z.discriminatedUnion('do', [
-  z.object({ do: z.literal('setAside') }),
   folderQueryShape.extend({ do: z.literal('list'), source }),
   /** The content follows the reply. */
   z.object({ do: z.enum(['read', 'pack']), source, path: folderQueryShape.shape.path }),
@@ -39,7 +38,6 @@ export type FileRequest = z.infer<typeof request>;
 
 export const fileService: PeerService<FileRequest> = { name: 'file-browser', request, reply: anyReply };
 
-export const idsReply = z.array(z.string());
 export const contentReply = z.object({ isArchive: z.boolean(), bytes: z.number().nullable() });
 export const changeReply = z.object({ warnings: z.array(z.string()) });
 export const deletionReply = changeReply.extend({ trash: z.string() });

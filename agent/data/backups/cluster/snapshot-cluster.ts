@@ -23,8 +23,6 @@ import type {
   Snapshot,
 } from '../../../../src/ledger/backups/backup-types.ts';
 import { fileOfSnapshot } from '../../../../src/ledger/backups/snapshots.ts';
-import { FORMAT_WITH_PATCHES } from '../../../../src/ledger/format.ts';
-import { haveUpgraded } from '../../../../src/upgraded.ts';
 import type { View } from '../../../../src/ledger/view.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
 import { unpackArchive } from '../../lib/volume-tar.ts';
@@ -199,8 +197,6 @@ export class ClusterSnapshots implements AsyncDisposable {
   async #storeLedger(): Promise<LedgerSnapshot | null> {
     const [parts, repository] = [this.#parts, this.#repository];
     const { localPeer, store } = parts;
-    // An older agent would leave the ledger out of a download.
-    if (!haveUpgraded(localPeer.peers(), FORMAT_WITH_PATCHES)) return null;
     const last = backupRunsOf(localPeer.view(), this.#schedule.id).find(({ file }) => file !== null)?.file;
     const { salt = randomBytes(4).toString('hex'), intactAt = Date.now() } = last?.snapshots?.ledger ?? {};
     await using folder = await parts.volumes.restores.scratch();

@@ -1,9 +1,7 @@
 import type { AppVolume } from '../../../../src/data/backups/obstacles.ts';
 import { snapshotShape } from '../../../../src/ledger/backups/backup-bodies.ts';
 import type { BackupSchedule, Snapshot } from '../../../../src/ledger/backups/backup-types.ts';
-import { FORMAT_WITH_TAR_SNAPSHOTS } from '../../../../src/ledger/format.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
-import { haveUpgraded } from '../../../../src/upgraded.ts';
 import { askBackupPeer } from '../backup-service.ts';
 import { type BackupParts, RESTIC_MS } from '../parts.ts';
 import type { Repository } from '../restic/repository-files.ts';
@@ -19,8 +17,6 @@ export async function snapshotServer(
   job: BackupJob,
 ): Promise<Snapshot | null> {
   const { localPeer, log } = parts;
-  // An older agent could not restore it.
-  if (!haveUpgraded(localPeer.peers(), FORMAT_WITH_TAR_SNAPSHOTS)) return null;
   const [peer, ref] = [writerOf(volume), { app: app.id, volume: volume.id }];
   const asked = {
     do: 'snapshot-server',

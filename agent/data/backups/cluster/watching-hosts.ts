@@ -4,9 +4,7 @@ import type { AppVolume } from '../../../../src/data/backups/obstacles.ts';
 import type { PeerId } from '../../../../src/ids.ts';
 import { snapshotShape } from '../../../../src/ledger/backups/backup-bodies.ts';
 import type { Snapshot } from '../../../../src/ledger/backups/backup-types.ts';
-import { FORMAT_WITH_FILE_WATCHES } from '../../../../src/ledger/format.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
-import { haveUpgraded } from '../../../../src/upgraded.ts';
 import { askBackupPeer, type WatchOrder } from '../backup-service.ts';
 import { BACKUP_MS, type BackupParts } from '../parts.ts';
 
@@ -33,8 +31,6 @@ export class WatchingHosts implements AsyncDisposable {
   async start(all: readonly AppVolume[]): Promise<void> {
     await this.#tellAll('end');
     this.#hosts.clear();
-    // An older agent would leave these snapshots behind when it removes the backup.
-    if (!haveUpgraded(this.#parts.localPeer.peers(), FORMAT_WITH_FILE_WATCHES)) return;
     for (const [peer, own] of Map.groupBy(all, ({ volume }) => writerOf(volume))) {
       const volumes = own.map(({ app, volume }) => ({ app: app.id, volume: volume.id }));
       this.#hosts.set(peer, { id: randomUUID(), volumes });

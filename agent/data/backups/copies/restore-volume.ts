@@ -3,14 +3,11 @@ import { PlatformError } from '../../../../src/errors.ts';
 import type { DataSource } from '../../../../src/interfaces/backups.ts';
 import type { VolumeRef } from '../../../../src/interfaces/volumes.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
-import { knowsMirrors } from '../../../../src/data/live-copies/mirror-hosts.ts';
 import { type MirrorStatus, mirrorStatus } from '../../../../src/lib/reports/mirror-status.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
 import { anyReply } from '../../../lib/peer-service/service.ts';
 import { askBackupPeer } from '../backup-service.ts';
 import { type BackupParts, RESTIC_MS, isPeerAlive, ownedVolume } from '../parts.ts';
-import { spool } from '../temporary-blob.ts';
-import { readCopy } from './read-copy.ts';
 import { filesOf, originOf, pathOf } from './unpack-copy.ts';
 
 /** A peer whose agent has just restarted is redialled within this time. */
@@ -18,14 +15,14 @@ const LINK_MS = 10_000;
 /** Short because a user is waiting, and a large volume can take hours. */
 const MIRRORED_MS = 30_000;
 
-/** Lets the volume's host read the copy itself. An older agent gets an archive. */
+/** Lets the volume's host read the copy itself. */
 export async function restoreVolume(
   parts: BackupParts,
   source: DataSource,
   ref: VolumeRef,
   path: string | null,
 ): Promise<void> {
-  const { localPeer, volumes, closing } = parts;
+  const { localPeer, closing } = parts;
   const { app, volume } = ownedVolume(parts, ref);
   const writer = writerOf(volume);
   if (writer === localPeer.self) return restoreHere(parts, source, ref, path);
@@ -38,24 +35,11 @@ export async function restoreVolume(
         hint: `If that host is dead, run \`kith volumes:recover ${volume.name} -a ${app.name}\``,
       },
     );
-  if (knowsMirrors(localPeer.peers().find(({ peer }) => peer === writer)?.facts)) {
-    const from =
-      source.kind === 'upload' || source.kind === 'manual'
-        ? { blob: source.blob, peer: source.peer }
-        : source.id;
-    await askBackupPeer(parts, writer, { do: 'restore', ...ref, from, path }, anyReply, RESTIC_MS);
-    return;
-  }
-  if (path !== null)
-    throw new PlatformError(
-      'conflict',
-      `Cannot restore a single path: "${host}" runs an older version of Kith`,
-      { hint: 'See `kith help upgrade`' },
-    );
-  if (source.kind === 'manual') return volumes.restoreBackup(ref, source.blob);
-  if (source.kind === 'upload') return volumes.restore(ref, source.blob);
-  await using archive = await spool(parts, readCopy(parts, source, ref.volume));
-  await volumes.restore(ref, archive.id);
+  const from =
+    source.kind === 'upload' || source.kind === 'manual'
+      ? { blob: source.blob, peer: source.peer }
+      : source.id;
+  await askBackupPeer(parts, writer, { do: 'restore', ...ref, from, path }, anyReply, RESTIC_MS);
 }
 
 export async function restoreHere(

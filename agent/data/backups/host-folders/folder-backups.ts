@@ -1,5 +1,6 @@
 /* A host folder is one more snapshot in a backup of the cluster. A host that has the folder reads and restores it. */
 import type { RawEntry } from '../../../../src/api/files/folder-page.ts';
+import { UNUSED_RESTORE_FIELDS } from '../../../../src/previous-release.ts';
 import { peerRef } from '../../../../src/api/peer-names.ts';
 import {
   expectedBytes,
@@ -33,7 +34,6 @@ import {
   type FolderReading,
   type FolderRequest,
   folderService,
-  OLDER_RESTORE_FIELDS,
   progressReply,
   type ReadOrder,
   readingReply,
@@ -157,7 +157,7 @@ export class AgentFolderBackups implements FolderBackups {
       return await this.#read(asked, repository, job);
     }
     await this.#arrived(() => localPeer.view().folders.get(asked.name)?.get(localPeer.self));
-    if (asked.do === 'restore') return { ...OLDER_RESTORE_FIELDS, ...(await this.#restore(asked)) };
+    if (asked.do === 'restore') return { ...UNUSED_RESTORE_FIELDS, ...(await this.#restore(asked)) };
     const { calls, root } = await reachFolder(parts, asked.name);
     return asked.do === 'check' ? null : await calls.lookUp(root, asked.paths);
   }

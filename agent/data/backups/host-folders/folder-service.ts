@@ -48,8 +48,6 @@ export const restoreReply = z.object({
   failed: z.number().default(0),
   warnings: z.array(z.string()),
 });
-/** Agents below format 24 require these in that reply, and use none. */
-export const OLDER_RESTORE_FIELDS = { unowned: 0, blocked: 0, firstBlocked: null };
 
 export const progressReply = z
   .object({ doneBytes: z.number(), totalBytes: z.number().nullable(), elapsedMs: z.number() })

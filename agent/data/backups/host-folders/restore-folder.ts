@@ -5,8 +5,8 @@
  */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
+import { JSON_LINE_BYTES_MAX, jsonLines } from '../../../lib/processes/json-lines.ts';
 import { rawOf, shownOf } from '../../../../src/api/files/raw-path.ts';
 import {
   type Batch,
@@ -181,8 +181,8 @@ async function writePlan(
 /** The first name of a file gets its content, and the others link to it. */
 async function* stepsOf({ file, twins }: Plan): AsyncGenerator<Step> {
   const firsts = new Map(twins);
-  for await (const line of createInterface(createReadStream(file))) {
-    const step = JSON.parse(line) as Step;
+  for await (const line of jsonLines(JSON_LINE_BYTES_MAX)(createReadStream(file))) {
+    const step = line as Step;
     const inode = step.do === 'add' && step.journals.length === 0 ? step.entry.inode : undefined;
     const twin = inode === undefined ? undefined : firsts.get(inode);
     if (inode !== undefined && twin === undefined) firsts.set(inode, step.path);

@@ -2,7 +2,6 @@
  * Kept data is opened like a rollback: a scratch server in a one-off dyno gets a copy of the folder and dumps one
  * database, and that dump is loaded into another add-on.
  */
-import { basename } from 'node:path';
 import { mustFindApp } from '../../../../src/api/app.ts';
 import { mustFindVolume } from '../../../../src/api/data/volume.ts';
 import { SERVER_VOLUME, serverKind } from '../../../../src/lib/databases/servers.ts';
@@ -20,12 +19,9 @@ import { spool } from '../temporary-blob.ts';
 import { answerKept, keptService, listReply, readReply, type KeptRequest } from './kept-service.ts';
 import { extraServerOf } from '../../../../src/data/databases/redis/extra-servers.ts';
 import type { FileContent } from '../../../../src/interfaces/file-browser.ts';
-import type { PeerStatus } from '../../../../src/interfaces/local-peer.ts';
 import type { DiskCopy } from '../../../../src/ledger/backups/copy-types.ts';
-import { FORMAT_WITH_WAYS_BACK } from '../../../../src/ledger/format.ts';
-import { haveUpgraded, mustHaveUpgraded } from '../../../../src/upgraded.ts';
-import { hasSingleFiles, idOfFolder, type LocalCopy } from '../../../lib/files/disk-copies.ts';
-import { contentReply, fileService, idsReply } from '../browsing/file-service.ts';
+import type { LocalCopy } from '../../../lib/files/disk-copies.ts';
+import { contentReply } from '../browsing/file-service.ts';
 import { mustBeSpare } from '../../../../src/api/data/other-copy.ts';
 import { untilProbed } from '../../../lib/waiting/until-probed.ts';
 
@@ -68,7 +64,6 @@ export class AgentKeptData implements KeptData {
   }
 
   async read({ id, peer }: DiskCopy, path: string): Promise<FileContent> {
-    mustHaveUpgraded(this.#only(peer), FORMAT_WITH_WAYS_BACK, 'downloads of this folder');
     const { reply, out } = await this.#ask(peer, { do: 'download', id, path }, WALK_MS);
     if (out == null) throw new Error('A download has no stream');
     return { ...contentReply.parse(reply), out };
@@ -101,45 +96,15 @@ export class AgentKeptData implements KeptData {
   }
 
   async destroy(copy: DiskCopy): Promise<void> {
-    const { id, peer, folder } = copy;
+    const { id, peer } = copy;
     mustBeSpare(this.#parts.localPeer.view(), presentOf(this.#parts), copy);
-    if (!folder.startsWith('.kept/'))
-      mustHaveUpgraded(this.#only(peer), FORMAT_WITH_WAYS_BACK, 'deletions from its trash');
     await this.#ask(peer, { do: 'destroy', id }, WALK_MS);
   }
 
   async #listOn(peer: PeerId, query: DiskQuery): Promise<readonly LocalCopy[]> {
     const withinMs = query.all && query.id === undefined ? SURVEY_MS : LIST_MS;
-    const isOlder = !haveUpgraded(this.#only(peer), FORMAT_WITH_WAYS_BACK);
-    const [{ reply }, trash] = await Promise.all([
-      this.#ask(peer, { do: 'list', ...query }, withinMs),
-      query.all && isOlder ? this.#olderTrash(peer) : [],
-    ]);
-    const listed = listReply
-      .parse(reply)
-      .map((copy) => ({ ...copy, folder: copy.folder ?? `.kept/${basename(copy.path)}` }));
-    return [...new Map([...trash, ...listed].map((copy) => [copy.id, copy])).values()];
-  }
-
-  /** An older agent names its trash only to the file browser. */
-  async #olderTrash(peer: PeerId): Promise<readonly LocalCopy[]> {
-    const { mesh, closing: signal } = this.#parts;
-    const prefix = `trash.${peer}.`;
-    return idsReply
-      .parse(await askPeer(mesh, peer, fileService, { do: 'setAside' }, { withinMs: SURVEY_MS, signal }))
-      .filter((id) => id.startsWith(prefix))
-      .map((id) => id.replace(prefix, '.trash/'))
-      .map((folder) => ({
-        id: idOfFolder(folder),
-        folder,
-        path: `volumes/${folder}`,
-        engine: null,
-        files: hasSingleFiles(folder) ? { paths: [], hasMore: true } : undefined,
-      }));
-  }
-
-  #only(peer: PeerId): readonly PeerStatus[] {
-    return this.#parts.localPeer.peers().filter((each) => each.peer === peer);
+    const { reply } = await this.#ask(peer, { do: 'list', ...query }, withinMs);
+    return listReply.parse(reply);
   }
 
   async #ask(peer: PeerId, request: KeptRequest, withinMs: number): Promise<StreamReply<unknown>> {

@@ -25,7 +25,7 @@ import { trashedShape } from '../../../lib/files/dyno-copy-note.ts';
 import type { TrashedData } from '../../../../src/lib/reports/unkept-data.ts';
 
 const request = z.discriminatedUnion('do', [
-  /** Without `all`, and at an older agent, it lists only `.kept`. */
+  /** Without `all`, it lists only `.kept`. */
   z.object({ do: z.literal('list'), all: z.boolean().optional(), id: z.string().optional() }),
   z.object({ do: z.enum(['read', 'destroy']), id: z.string() }),
   z.object({ do: z.literal('download'), id: z.string(), path: folderQueryShape.shape.path }),
@@ -38,7 +38,7 @@ export const listReply = z.array(
     id: z.string(),
     path: z.string(),
     engine: z.enum(['postgresql', 'redis']).nullable(),
-    folder: z.string().optional(),
+    folder: z.string(),
     isEmpty: z.boolean().optional(),
     madeAt: z.number().optional(),
     files: z.object({ paths: z.array(z.string()), hasMore: z.boolean() }).optional(),

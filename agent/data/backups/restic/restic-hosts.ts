@@ -5,11 +5,8 @@ import { isServerVolume } from '../../../../src/data/backups/restic-rules.ts';
 import { isLastParent } from '../../../../src/data/backups/snapshot-parents.ts';
 import { explain } from '../../../../src/errors.ts';
 import type { PeerId } from '../../../../src/ids.ts';
-import { formatOfSchedule } from '../../../../src/ledger/backups/backup-duties.ts';
 import type { BackupSchedule } from '../../../../src/ledger/backups/backup-types.ts';
-import { FORMAT_WITH_MIRRORS } from '../../../../src/ledger/format.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
-import { haveUpgraded, olderMembers } from '../../../../src/upgraded.ts';
 import { resticVersion } from '../../lib/restic-version.ts';
 import { askBackupPeer } from '../backup-service.ts';
 import { type BackupParts, isPeerAlive } from '../parts.ts';
@@ -27,8 +24,6 @@ export function repositoryOf({ target, repository, passphrase }: BackupSchedule)
 /** Null if the peer cannot run restic. Rejects if it does not answer. */
 export async function resticVersionOn(parts: BackupParts, peer: PeerId): Promise<number | null> {
   if (peer === parts.localPeer.self) return await resticVersion();
-  if (olderMembers(parts.localPeer.peers(), FORMAT_WITH_MIRRORS).some((older) => older.peer === peer))
-    return null;
   return await askBackupPeer(parts, peer, { do: 'restic' }, z.number().nullable(), ANSWER_MS);
 }
 
@@ -36,10 +31,8 @@ export async function resticVersionOn(parts: BackupParts, peer: PeerId): Promise
 export async function resticPeer(parts: BackupParts, schedule: BackupSchedule): Promise<PeerId | null> {
   const { repository, subject, target } = schedule;
   if (repository === undefined) return null;
-  if (subject.type === 'cluster') {
-    if (!haveUpgraded(parts.localPeer.peers(), formatOfSchedule(schedule))) return null;
+  if (subject.type === 'cluster')
     return await unlessLacking(parts, hostOfTarget(target) ?? parts.localPeer.self);
-  }
   const [owned] = volumesOfSchedule(parts.localPeer.view(), schedule);
   return owned === undefined ? null : await resticReader(parts, owned, schedule);
 }
@@ -74,8 +67,6 @@ export async function whyNoRestic(parts: BackupParts, schedule: BackupSchedule):
     return 'restic backs up only volumes and the cluster';
   if (owned !== undefined && isServerVolume(owned))
     return 'A database server writes its own archives while it runs';
-  const [older] = olderMembers(parts.localPeer.peers(), formatOfSchedule(schedule));
-  if (older !== undefined) return `The agent on "${older.name}" is too old. See \`kith help upgrade\``;
   if (owned !== undefined && !isPeerAlive(parts, writerOf(owned.volume)))
     return `The host "${peerRef(view, writerOf(owned.volume)).name}" is not reachable`;
   // Any host may be asked to download or restore a backup of the cluster.

@@ -25,10 +25,8 @@ import { policyOf } from '../../../../src/ledger/protection/policy.ts';
 import type { Proof, ProofFindings } from '../../../../src/ledger/backups/proof-types.ts';
 import { standingOf } from '../../../../src/ledger/backups/proofs.ts';
 import { type StoredBackup, storedBackups } from '../../../../src/ledger/backups/stored-backups.ts';
-import { FORMAT_WITH_PROTECTION } from '../../../../src/ledger/format.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
 import { awaitedByBuild } from '../../../../src/deploys/stack/host-runtimes.ts';
-import { olderMembers } from '../../../../src/upgraded.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
 import { Semaphore } from '../../../lib/waiting/semaphore.ts';
 import { askBackupPeer } from '../backup-service.ts';
@@ -163,9 +161,8 @@ export class Proofs {
     const app = task.volume === null ? serverOf(this.#parts) : localPeer.view().apps.get(task.subject.app);
     const volume = app && (task.volume === null ? serverVolume(app) : app.volumes.get(task.volume));
     const host = volume == null ? localPeer.self : writerOf(volume);
-    const isOlder = olderMembers(localPeer.peers(), FORMAT_WITH_PROTECTION).some(({ peer }) => peer === host);
     // The backup of a lost host's data matters most.
-    return isOlder || !isPeerAlive(this.#parts, host) ? localPeer.self : host;
+    return isPeerAlive(this.#parts, host) ? host : localPeer.self;
   }
 
   async #testOn(peer: PeerId, task: ProofTask): Promise<ProofFindings> {

@@ -54,13 +54,8 @@ import { findAddonById, liveAddons } from '../../../../src/ledger/addons/attachm
 import type { Rotation } from '../../../../src/ledger/addons/rotation.ts';
 import type { App } from '../../../../src/ledger/apps/app-types.ts';
 import type { Command } from '../../../../src/ledger/command.ts';
-import {
-  FORMAT_WITH_REDIS_DATABASE_ZERO,
-  FORMAT_WITH_SEPARATE_REDIS,
-} from '../../../../src/ledger/format.ts';
 import type { UserEmail } from '../../../../src/ledger/values.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
-import { haveUpgraded, mustHaveUpgraded } from '../../../../src/upgraded.ts';
 import type { AddressHere } from '../address-here.ts';
 import { secretMaker } from '../secret-maker.ts';
 import type { AgentServers, ServersParts } from '../setup/agent-servers.ts';
@@ -110,7 +105,6 @@ export class AgentRedisServers implements RedisServers {
 
   async separate(addon: Addon, user: UserEmail): Promise<void> {
     if (this.describe(addon).state !== 'shared') return;
-    mustHaveUpgraded(this.#parts.localPeer.peers(), FORMAT_WITH_SEPARATE_REDIS, 'separate Redis servers');
     if (addon.rotation !== null)
       throw new PlatformError('conflict', `Cannot move "${addon.name}" while its credentials are rotated`, {
         hint: 'That ends when all dynos have the new credentials, or after 30 minutes',
@@ -126,7 +120,7 @@ export class AgentRedisServers implements RedisServers {
     signal: AbortSignal,
   ): Promise<string | null> {
     const [first, policy] = [this.#first(), policyIn(options)];
-    // Earlier versions ignored this option, so a wrong value must not fail the add-on.
+    // A stored add-on may have any value here, and must not fail for it.
     if (!POLICIES.includes(policy))
       return (
         (await this.prepare(addon, {}, signal)) ??
@@ -138,10 +132,6 @@ export class AgentRedisServers implements RedisServers {
         return isPlain
           ? null
           : 'The plan and the eviction policy have no effect, because Kith does not run the server';
-      const evicts = this.#policyOf(first) !== DEFAULT_POLICY;
-      const shares = `It shares the server "${first.name}", with its memory and the policy ${this.#policyOf(first)}, because`;
-      if (!haveUpgraded(this.#parts.localPeer.peers(), FORMAT_WITH_SEPARATE_REDIS))
-        return isPlain && !evicts ? null : `${shares} a host runs an older version of Kith`;
       if (await this.#takeFirst(first, addon, policy, signal)) return null;
       await this.#mustHaveHost(addon);
     }
@@ -164,10 +154,7 @@ export class AgentRedisServers implements RedisServers {
   #claim(server: App, { id, from }: Addon, signal: AbortSignal): Promise<boolean> {
     const { localPeer } = this.#parts;
     const former = from === null ? null : findAddonById(localPeer.view(), from);
-    const getsZero =
-      localPeer.view().safeguards.has('heroku-redis') &&
-      haveUpgraded(localPeer.peers(), FORMAT_WITH_REDIS_DATABASE_ZERO) &&
-      (former === null || beganInDatabaseZero(former));
+    const getsZero = former === null || beganInDatabaseZero(former);
     return this.#server(server).whileAnswering(signal, (admin) =>
       claimAlone(admin, id, getsZero ? 0 : FIRST_DATABASE),
     );
@@ -411,8 +398,6 @@ export class AgentRedisServers implements RedisServers {
     const refusal = (found: string, hint: string): PlatformError =>
       new PlatformError('invalid_params', `Cannot change the ${what} of "${addon.name}": ${found}`, { hint });
     const app = this.#parts.localPeer.view().apps.get(addon.app)?.name;
-    if (!haveUpgraded(this.#parts.localPeer.peers(), FORMAT_WITH_SEPARATE_REDIS))
-      throw refusal('a host runs an older version of Kith', 'See `kith help upgrade`');
     if (state === 'shared')
       throw refusal('it shares its server', `First run \`kith redis:separate ${addon.name} -a ${app}\``);
     if (state === 'changing')

@@ -48,8 +48,6 @@ import type { VersionSurvey } from './survey-versions.ts';
 import { planArrival, type Arrival } from '../../../../src/data/volumes/plan-arrival.ts';
 import { addonsOn } from '../../../../src/data/databases/redis/extra-servers.ts';
 import { DEFAULT_POLICY } from '../../../../src/data/databases/redis/plans.ts';
-import { haveUpgraded } from '../../../../src/upgraded.ts';
-import { FORMAT_WITH_SEPARATE_REDIS } from '../../../../src/ledger/format.ts';
 import { nearApp } from '../../../../src/hosts/nearness/near-app.ts';
 import { areNear, placesOf } from '../../../../src/hosts/nearness/places.ts';
 
@@ -116,11 +114,8 @@ export class AgentServers implements Servers {
     const host = (await survey(kind.engine)).find(({ facts }) => facts.peer === to);
     if (host === undefined) return arrival;
     const found = await this.#versionObstacle(owned, kind.engine, host);
-    const isOlder =
-      kind.engine === 'postgresql' &&
-      bundledScripts(owned.app)?.commit !== (await scriptsVersion(kind.engine));
     const obstacle = found === null ? arrival.obstacle : `"${host.facts.name}" ${found}`;
-    return { ...arrival, obstacle, needsReindex: arrival.needsReindex && isOlder };
+    return { ...arrival, obstacle };
   }
 
   async #versionObstacle(
@@ -175,7 +170,7 @@ export class AgentServers implements Servers {
     const { localPeer, survey } = this.#parts;
     const kind = serverKind(service);
     if (kind === null) return;
-    const isSole = kind.engine === 'redis' && haveUpgraded(localPeer.peers(), FORMAT_WITH_SEPARATE_REDIS);
+    const isSole = kind.engine === 'redis';
     const wish = { app: kind.provider, ...(isSole && { config: { [POLICY_VAR]: DEFAULT_POLICY } }) };
     // The add-on stays in `provisioning`, and gets the stack's version of the server.
     const obstacle = (): PlatformError | null => awaitedStack(localPeer.view(), localPeer.peers());

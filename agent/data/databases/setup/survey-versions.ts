@@ -38,7 +38,7 @@ const versionsService: PeerService<Question, Versions> = {
   reply: z.object({ installed: z.array(z.number()), data: z.number().nullable() }),
 };
 
-/** Lets peers ask each other for the versions of `src/data/databases/data-versions.ts`. Older agents do not tell. */
+/** Lets peers ask each other for the versions of `src/data/databases/data-versions.ts`. */
 export function openVersionSurvey(
   mesh: Mesh,
   folderOf: (volume: VolumeId, copy: string) => string,

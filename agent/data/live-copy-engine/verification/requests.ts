@@ -21,7 +21,7 @@ function makeShapes() {
         scope,
         limitMs: z.number(),
         bytesMax: z.number(),
-        /** The step belongs to a verification that began this long ago. Before format 23, a holder ignores both. */
+        /** The step belongs to a verification that began this long ago. */
         walkMs: z.number().optional(),
         /** Leaves out the contents that the last such verification has covered. */
         skipsVerified: z.boolean().optional(),

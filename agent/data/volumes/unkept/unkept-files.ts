@@ -4,7 +4,6 @@ import type { AppId, DynoId, PeerId, ProcessType, VolumeId } from '../../../../s
 import type { LocalPeer, PeerStatus } from '../../../../src/interfaces/local-peer.ts';
 import type { Mesh } from '../../../../src/interfaces/mesh.ts';
 import type { KeepOrder, UnkeptFiles, Writer } from '../../../../src/interfaces/unkept-files.ts';
-import { FORMAT_WITH_DYNO_DATA, FORMAT_WITH_DYNO_TRASH } from '../../../../src/ledger/format.ts';
 import { unkeptShape } from '../../../../src/peer/parsing/parse-facts.ts';
 import { askPeer } from '../../../lib/peer-service/ask.ts';
 import { serve } from '../../../lib/peer-service/serve.ts';
@@ -126,9 +125,7 @@ export function openUnkeptFiles({ mesh, localPeer, closing, watch, keeper, trash
         .peers()
         .filter(
           ({ verdict, facts }) =>
-            verdict === 'alive' &&
-            (facts?.format ?? 1) >= FORMAT_WITH_DYNO_DATA &&
-            facts?.dynos.some((each) => each.app === id) === true,
+            verdict === 'alive' && facts?.dynos.some((each) => each.app === id) === true,
         );
       const answers = hosts.map(async (host) => {
         const asked =
@@ -144,7 +141,6 @@ export function openUnkeptFiles({ mesh, localPeer, closing, watch, keeper, trash
       const hosts = localPeer.peers().filter(({ facts }) => facts?.dynos.some((each) => each.app === id));
       await Promise.all(hosts.map(({ peer }) => untilProbed({ localPeer, closing }, peer)));
       const answers = alive().map(async (host): Promise<readonly DynoFate[]> => {
-        if (!hasTrash(host)) return olderFates(host, id, agoMs);
         const withinMs =
           host.facts?.dynos.some((each) => each.app === id) === true ? FATES_MS : OTHER_FATES_MS;
         const request = { app: id, agoMs, withinMs: withinMs / 2 };
@@ -190,19 +186,4 @@ export function openUnkeptFiles({ mesh, localPeer, closing, watch, keeper, trash
       while (!(await isKept())) continue;
     },
   };
-}
-
-function hasTrash({ facts }: PeerStatus): boolean {
-  return (facts?.format ?? 1) >= FORMAT_WITH_DYNO_TRASH;
-}
-
-/** An older agent erases the data that its facts name. */
-function olderFates({ facts }: PeerStatus, id: AppId, agoMs: number): readonly DynoFate[] {
-  return (facts?.dynos ?? []).flatMap((fact) => {
-    const { type, index, unkept = [] } = fact;
-    const isSuccessor = fact.phase === 'up' && fact.since > Date.now() - agoMs;
-    if (fact.app !== id || unkept.length === 0 || isSuccessor) return [];
-    const lost = unkept.map((data) => ({ data, why: 'older_agent' }) as const);
-    return { dyno: fact.dyno, type, index, state: 'running', kept: [], lost };
-  });
 }

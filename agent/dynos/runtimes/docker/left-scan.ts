@@ -9,7 +9,7 @@ import { unkeptData } from '../../../../src/dynos/containers/image-defaults.ts';
 import type { LeftFiles } from '../../../../src/interfaces/runtime.ts';
 import {
   folderOfPath,
-  isCachePath,
+  isSkippedPath,
   TRASHED_BYTES_MAX,
   type FileScan,
 } from '../../../../src/lib/reports/unkept-data.ts';
@@ -31,9 +31,6 @@ const LIST_BYTES_MAX = 16 * 2 ** 20;
 const NAMED_MAX = 200;
 /** A database consists of pages of at least this size. */
 const PAGE_BYTES = 512;
-/** As in scan-files.sh. */
-const SKIPPED =
-  /\/(\.git|\.heroku|site-packages|vendor\/bundle)\/|^\/usr\/(lib|include|share\/doc|local\/(bundle|go))\//;
 const PLACEHOLDER = /\/\.(keep|gitkeep|gitignore)$/;
 
 /** The changed files, with their bytes where known. */
@@ -42,7 +39,7 @@ type Changed = ReadonlyMap<string, number | null>;
 export async function scanLeftContainer(container: Container, known: readonly string[]): Promise<FileScan> {
   const info = await inspectContainer(container, ASK_MS_MAX);
   const changed = (await fromLayer(container, info).catch(() => null)) ?? (await fromEngine(container));
-  const paths = [...changed.keys()].filter((path) => !isCachePath(path) && !SKIPPED.test(path));
+  const paths = [...changed.keys()].filter((path) => !isSkippedPath(path));
   const named = paths.filter((path) => DATABASE_NAME.test(path) || /-(wal|journal)$/.test(path));
   const paged = paths.filter(
     (path) => changed.get(path) !== 0 && (changed.get(path) ?? 0) % PAGE_BYTES === 0,

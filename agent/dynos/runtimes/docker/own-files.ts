@@ -8,7 +8,7 @@ import type { LeftFiles, VolumeMount } from '../../../../src/interfaces/runtime.
 import { isWithin } from '../../../../src/lib/limits/mount-paths.ts';
 import {
   folderOfPath,
-  isCachePath,
+  isSkippedPath,
   nameOfPath,
   pathIn,
   type FileScan,
@@ -16,7 +16,7 @@ import {
 import { inspectContainer, statusOf, within } from '../../../lib/docker/engine.ts';
 import { shortId } from '../../../lib/docker/docker.ts';
 import type { Tasks } from '../../../lib/waiting/tasks.ts';
-import { parseScan, SCAN_BYTES_MAX, SCAN_MS_MAX, SCAN_SCRIPT } from '../lib/scan-files.ts';
+import { parseScan, SCAN_BYTES_MAX, SCAN_MS_MAX, scanArgs } from '../lib/scan-files.ts';
 import { runIn, type EnteredDyno } from './exec.ts';
 
 const ASK_MS_MAX = 60_000;
@@ -118,7 +118,7 @@ export async function realPathOf(
 /** Null if the image lacks a shell or the script's programs. */
 async function scanInside(dyno: EnteredDyno, tasks: Tasks): Promise<FileScan | null> {
   const root = dyno.isSlug ? '/app' : '/';
-  const Cmd = ['/bin/sh', '-c', SCAN_SCRIPT, 'sh', START_FILE, dyno.isSlug ? 'fine' : 'coarse'];
+  const Cmd = ['/bin/sh', ...scanArgs(START_FILE, dyno.isSlug ? 'fine' : 'coarse')];
   const program = { Cmd, Env: [], WorkingDir: root };
   const { stdio, ended } = await runIn(dyno, program, { isTty: false, isSplit: false }, tasks);
   try {
@@ -136,7 +136,7 @@ async function scanInside(dyno: EnteredDyno, tasks: Tasks): Promise<FileScan | n
 /** The Engine compares all files for this list, so it serves only images without a shell, which are small. */
 async function scanChanges(container: Container, createdAt: number): Promise<FileScan> {
   const changes = (await within(ASK_MS_MAX, 'a request for changes', container.changes())) as Change[] | null;
-  const kept = (changes ?? []).filter(({ Path, Kind }) => Kind !== DELETED && !isCachePath(Path));
+  const kept = (changes ?? []).filter(({ Path, Kind }) => Kind !== DELETED && !isSkippedPath(Path));
   const folders = new Set(kept.map(({ Path }) => folderOfPath(Path)));
   const files = kept.map(({ Path }) => Path).filter((path) => !folders.has(path));
   const likely = new Set([...files.filter((path) => DATABASE_NAME.test(path)), ...files]);

@@ -4,8 +4,10 @@
 # link, and opens only regular files. It misses a name with a line break, and a write while the clock was set back.
 #
 # With `coarse` as $2, a database from the same second as $1 counts too, because BusyBox compares whole seconds.
+# Further arguments make `find` skip folders.
 # shellcheck disable=SC3013
 start=$1 grain=$2 reads=0 found=0 folder='' inFolder=0
+shift 2
 for program in find stat head; do command -v "$program" >/dev/null || exit 127; done
 is_new() {
   if [ "$grain" = coarse ]; then ! [ "$start" -nt "$1" ]; else [ -n "$(find "$1" -newer "$start")" ]; fi
@@ -18,10 +20,7 @@ likely() {
     while IFS= read -r line; do printf '%s\n' "$line"; done
   fi
 }
-find . -xdev -maxdepth 10 \
-  \( -name node_modules -o -name .git -o -name .heroku -o -name site-packages -o -name cache -o -name .cache \
-  -o -name tmp -o -path '*/vendor/bundle' -o -path ./usr/lib -o -path ./usr/include -o -path ./usr/share/doc \
-  -o -path ./usr/local/bundle -o -path ./usr/local/go \) -prune -o \
+find . -xdev "$@" \
   -type f \( -newer "$start" -o -name '*.db' -o -name '*.sqlite' -o -name '*.sqlite3' \) \
   -exec stat -c '%s %n' {} + 2>/dev/null | likely |
   while IFS= read -r line; do

@@ -1,10 +1,17 @@
 import { readScript } from '../../../../outside/read-script.ts';
-import { pathIn, type FileScan } from '../../../../src/lib/reports/unkept-data.ts';
+import { pathIn, SKIPPED_FOLDERS, type FileScan } from '../../../../src/lib/reports/unkept-data.ts';
 
-export const SCAN_SCRIPT: string = readScript(import.meta.dirname, 'scan-files.sh');
+const SCAN_SCRIPT = readScript(import.meta.dirname, 'scan-files.sh');
 export const SCAN_MS_MAX = 20_000;
 export const SCAN_BYTES_MAX = 2 ** 20;
 const CODE = 'code ./';
+
+/** The arguments for `sh`. See scan-files.sh. */
+export function scanArgs(startFile: string, grain: 'fine' | 'coarse'): string[] {
+  const patterns = SKIPPED_FOLDERS.map((folder) => (folder.startsWith('/') ? `.${folder}` : `*/${folder}`));
+  const skips = patterns.flatMap((pattern) => ['-path', pattern, '-prune', '-o']);
+  return ['-c', SCAN_SCRIPT, 'sh', startFile, grain, ...skips];
+}
 
 /** @param root where the script ran, as the dyno sees it */
 export function parseScan(output: string, root: string): FileScan {

@@ -6,12 +6,12 @@ import type { LeftFiles } from '../../../../src/interfaces/runtime.ts';
 import type { FileScan } from '../../../../src/lib/reports/unkept-data.ts';
 import { TAR_ENV, tarOutput } from '../../../lib/archives/folder-tar.ts';
 import { unlessMissing } from '../../../lib/files/disk.ts';
-import { parseScan, SCAN_BYTES_MAX, SCAN_MS_MAX, SCAN_SCRIPT } from '../lib/scan-files.ts';
+import { parseScan, SCAN_BYTES_MAX, SCAN_MS_MAX, scanArgs } from '../lib/scan-files.ts';
 import type { DynoFiles } from './dyno-files.ts';
 
 /** Runs as the dyno's user, but outside it: an exec command would run the app's profile scripts. */
 export async function scanProcessFiles({ app }: DynoFiles, uid: number | null): Promise<FileScan> {
-  const output = await run('sh', ['-c', SCAN_SCRIPT, 'sh', '../etc/passwd', 'fine'], {
+  const output = await run('sh', scanArgs('../etc/passwd', 'fine'), {
     cwd: app,
     env: TAR_ENV,
     uid: uid ?? undefined,

@@ -1,26 +1,16 @@
 import type { App } from '../../../ledger/apps/app-types.ts';
 import type { Engine } from '../../../ledger/volumes/roles-types.ts';
-import type { PeerStatus } from '../../../interfaces/local-peer.ts';
 import type { Addon } from '../../../ledger/addons/addon-types.ts';
-import { FORMAT_WITH_SEPARATE_REDIS } from '../../../ledger/format.ts';
 import type { View } from '../../../ledger/view.ts';
-import { haveUpgraded } from '../../../upgraded.ts';
 import { isKithServer, isMarkedExtra, REDIS_KIND } from '../../../lib/databases/servers.ts';
 import { addonsOn } from './extra-servers.ts';
 
 /** The add-ons that share this server and could be separated. The first is the oldest, which keeps it. */
 export function sharingAddons(
   view: View,
-  peers: readonly PeerStatus[],
   { engine, app }: { readonly engine: Engine; readonly app: App },
 ): readonly Addon[] {
-  if (
-    engine !== 'redis' ||
-    isMarkedExtra(app) ||
-    !isKithServer(app) ||
-    !haveUpgraded(peers, FORMAT_WITH_SEPARATE_REDIS)
-  )
-    return [];
+  if (engine !== 'redis' || isMarkedExtra(app) || !isKithServer(app)) return [];
   const addons = addonsOn(view, REDIS_KIND.provider, app.id)
     .filter(({ state }) => state === 'provisioned')
     .sort((a, b) => a.createdAt - b.createdAt);

@@ -1,5 +1,4 @@
 import type { PeerFacts } from '../../../facts.ts';
-import { FORMAT_WITH_SERVER_REBUILDS } from '../../../ledger/format.ts';
 import type { SlugRef } from '../../../ledger/releases/release-types.ts';
 import type { View } from '../../../ledger/view.ts';
 import { defaultStack, hasImage, hasOnlyNewest } from '../../../deploys/stack/default-stack.ts';
@@ -29,7 +28,5 @@ export function scriptsObstacle(
   if (arch === 'any' || arch === host.arch) return null;
   if (isOwnStack(stack) && !hasImage(view, host.arch, findStack(stack) ?? DEFAULT_STACK))
     return `has no ${host.arch} image of the stack ${stack}`;
-  return (host.format ?? 1) < FORMAT_WITH_SERVER_REBUILDS
-    ? `is ${host.arch} and runs an older version of Kith`
-    : null;
+  return null;
 }

@@ -78,7 +78,7 @@ function* leftoversOf(
   if (flaw === 'no-tls' && isOffered('server-scripts')) yield problem('database_scripts_old', named(server));
   // A refusal does not silence this one, because it loses data.
   if (flaw === 'drops-transactions') yield problem('database_scripts_unsafe', named(server));
-  const addons = sharingAddons(view, peers, server).map(({ id }) => id);
+  const addons = sharingAddons(view, server).map(({ id }) => id);
   if (addons.length > 0 && isOffered('separate-redis'))
     yield problem('redis_shared', { app: server.app.name, addons });
 }
