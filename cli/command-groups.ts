@@ -646,15 +646,6 @@ export const HIDDEN: Summaries = {
   'images:check': 'check for newer images',
   // Replaced by `rollback --with-data`.
   'updates:undo': 'go back to a restore point, with the data',
-  // Replaced by `backups`, `backups:restore` and `backups:destroy`.
-  'addons:trash': 'list destroyed add-ons whose data is still kept',
-  'addons:restore': 'restore a destroyed add-on with its data',
-  'addons:discard': 'delete the data of a destroyed add-on',
-  'volumes:backups': 'list volume backups stored on peers',
-  'volumes:backups:destroy': 'delete a volume backup stored on a peer',
-  kept: 'list data that hosts have set aside',
-  'kept:open': 'load kept data into a new database',
-  'kept:destroy': 'delete kept data',
   // Heroku needs this wait. Kith serves a domain at once.
   'domains:wait': 'wait until domains are served',
   // Only git runs these.

@@ -74,6 +74,9 @@ export const AUTOSLEEP_FIELDS: { readonly older_peers: readonly never[] } = { ol
 
 // Data
 
+/** Without this, 0.24.0 asks only the sender for the backup that it is to restore. */
+export const FROM_HOLDERS = { from: 'holders' } as const;
+
 /** Without these in a holder's greeting, 0.24.0 neither verifies its live copy nor compresses for it. */
 export const FEED_ABILITIES = { canVerify: true, canRepeat: true, canInflate: true } as const;
 

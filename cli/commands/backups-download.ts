@@ -58,7 +58,7 @@ export default defineCommand({
         `Name one of its parts: ${copy.parts.join(', ')}`,
       );
     }
-    const path = copyPath(copy, query !== '');
+    const path = copyPath(copy);
     await saveBackup(context, `${path}/file${query && `?${query}`}`, file);
   },
 });

@@ -63,7 +63,7 @@ export default defineCommand({
     mustSuitLoad(flags, isDump && (backup.kind !== 'trash' || into !== null));
     if (isOther(backup)) return restoreOther(context, backup, flags);
     const { path } = flags;
-    const url = `${copyPath(backup, path !== undefined)}/restore` as const;
+    const url = `${copyPath(backup)}/restore` as const;
     if (backup.kind === 'trash' && into === null && path === undefined)
       return restoreTrashed({ api, screen, world }, backup.id, flags);
     mustTakeOnly(

@@ -3,7 +3,7 @@ import type { BackupScheduleResource } from '../../src/api/data/backup.ts';
 import type { BodyAt } from '../../src/api/client.ts';
 import { type Fields, parseTarget, PASSPHRASE_HELP, readChangedPassphrase } from '../lib/data/backups.ts';
 import { findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
-import { CliError, UsageError } from '../lib/line/cli-error.ts';
+import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
@@ -70,13 +70,6 @@ export default defineCommand({
         ({ id }) => `done, ${id}`,
       );
       schedules.push(schedule);
-      if (schedule.engine === undefined && (flags.engine === 'restic' || without.length > 0))
-        throw new CliError(
-          'The agent is too old for --engine and --without, so it has scheduled whole archives',
-          {
-            hint: `Upgrade it and repeat this command, or run \`kith backups:unschedule ${schedule.id}\``,
-          },
-        );
       if (!screen.isJson) screen.lines(describe(schedule));
       for (const note of schedule.notes ?? []) screen.warn(note);
     }

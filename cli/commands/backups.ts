@@ -3,12 +3,11 @@ import { defineCommand } from '../lib/line/command.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
 import { formatMoment } from '../lib/print/time.ts';
 import type { RunningBackupResource } from '../../src/api/data/copy.ts';
-import { orAbsent } from '../lib/api/or-absent.ts';
 import { backupProgress } from '../lib/data/backups.ts';
 import { type ListedCopy, readCopies } from '../lib/data/copies.ts';
 import { FIND_FLAGS, findFiles } from '../lib/data/find-files.ts';
 import { proofLine } from '../lib/data/proof-line.ts';
-import { readOthers, TOO_OLD } from '../lib/data/other-copies.ts';
+import { readOthers } from '../lib/data/other-copies.ts';
 import { SPARED_HINT } from '../../src/ledger/backups/spared-targets.ts';
 
 export default defineCommand({
@@ -28,16 +27,15 @@ export default defineCommand({
     const schedules = (await api.get('/kith/backup-schedules')).filter(isShown);
     const backups = (await api.get('/kith/backups')).filter(isShown);
     const copies = (await readCopies(api)).filter(isShown);
-    const running = ((await orAbsent(api.get('/kith/running-backups'))) ?? []).filter(isShown);
+    const running = (await api.get('/kith/running-backups')).filter(isShown);
     const found = await readOthers(api);
     // An app that was installed again also shows the data of its destroyed namesake.
-    const others = (found?.copies ?? []).filter(
+    const others = found.copies.filter(
       ({ apps }) => only === null || apps.some(({ name }) => name === only.name),
     );
-    const silent = found?.silent_peers ?? [];
+    const silent = found.silent_peers;
     if (screen.isJson)
       return screen.json({ schedules, backups, copies, running, other_copies: others, silent_peers: silent });
-    if (found === null) screen.note(TOO_OLD);
     if (silent.length > 0)
       screen.warn(
         `The trash and kept data of these hosts are not listed, because they did not answer: ${silent.join(', ')}`,

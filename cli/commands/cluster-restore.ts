@@ -15,7 +15,7 @@ import {
   type Fields,
   parseTarget,
 } from '../lib/data/backups.ts';
-import { ApiError, UsageError, CliError } from '../lib/line/cli-error.ts';
+import { ApiError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { COPY_MS } from '../lib/data/volumes.ts';
@@ -56,14 +56,9 @@ export default defineCommand({
       ...((flags.rehearsal || flags.real) && { rehearsal: flags.rehearsal }),
     };
     const left = await api.get('/kith/cluster');
-    const isOld = left.rehearsal === undefined;
-    if (isOld && (flags.rehearsal || 'target' in source))
-      throw new CliError('This agent is too old for rehearsals, and restores only single files', {
-        hint: 'Upgrade Kith on that host',
-      });
     const patiently = { timeoutMs: COPY_MS };
-    const finish = async (cluster: ClusterResource): Promise<RecoveryResource | null> =>
-      isOld ? null : await finishRestore(context, { source: source.id, partial: flags.partial }, cluster);
+    const finish = (cluster: ClusterResource): Promise<RecoveryResource | null> =>
+      finishRestore(context, { source: source.id, partial: flags.partial }, cluster);
     const begin = (): Promise<RecoveryResource> =>
       'target' in source
         ? api.post(
@@ -84,7 +79,7 @@ export default defineCommand({
     const recovery = await screen.progress(
       'Restoring the cluster',
       async (update): Promise<RecoveryResource> => {
-        using _ = isOld ? null : showSteps(api, update);
+        using _ = showSteps(api, update);
         const earlier = await finish(left);
         if (earlier !== null)
           return {

@@ -1,6 +1,5 @@
 import { orAbsent } from '../lib/api/or-absent.ts';
 import { findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
-import { explainOlderAgent } from '../lib/data/databases/postgres-facts.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
@@ -28,12 +27,10 @@ export default defineCommand({
       });
     const path = `/kith/addons/${addon.id}/outliers` as const;
     if (flags.reset) {
-      await screen.finalStep(`Resetting the statistics of ${addon.name}`, () =>
-        api.delete(path).catch(explainOlderAgent),
-      );
+      await screen.finalStep(`Resetting the statistics of ${addon.name}`, () => api.delete(path));
       return;
     }
-    const found = await api.get(path).catch(explainOlderAgent);
+    const found = await api.get(path);
     if (found.why_unavailable !== null) throw new CliError(found.why_unavailable);
     const statements = found.statements.slice(0, count);
     if (screen.isJson) return screen.json({ ...found, statements });

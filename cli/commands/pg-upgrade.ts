@@ -23,7 +23,7 @@ export default defineCommand({
         hint: `To start one: kith providers:run ${kind.provider} --stack ${NEWEST_STACK.name}`,
       });
     }
-    const server = new ServerApp(context, kind, provider, { app });
+    const server = new ServerApp(context, kind, { app });
     const upgrade = new PostgresUpgrade(context, server, NEWEST_STACK);
     let major = await upgrade.upgradedMajor();
     if (major === null) {

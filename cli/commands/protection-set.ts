@@ -1,5 +1,5 @@
 import { showPolicy } from '../lib/data/policy.ts';
-import { CliError, UsageError } from '../lib/line/cli-error.ts';
+import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseSizeMiB } from '../../src/lib/text/parse-size.ts';
 import { keyValue } from '../../src/lib/text/overridden.ts';
@@ -39,20 +39,6 @@ export default defineCommand({
   async run({ api, screen, args, flags }) {
     if (args.settings.length === 0) throw new UsageError('No setting specified', FORMS);
     const change = { ...Object.fromEntries(args.settings.map(parseSetting)), adopt: flags.adopt };
-    if (
-      Object.hasOwn(change, 'pace') &&
-      (await api.post('/kith/protection/preview', change)).pace === undefined
-    )
-      throw new CliError('This host runs an older agent, whose failover is only on or off', {
-        hint: 'Upgrade Kith first: see `kith help upgrade`',
-      });
-    if (
-      args.settings.some((word) => word.startsWith('sites')) &&
-      (await api.post('/kith/protection/preview', change)).sites === undefined
-    )
-      throw new CliError('This host runs an older agent, which cannot back up sites', {
-        hint: 'Upgrade Kith first: see `kith help upgrade`',
-      });
     if (!flags['dry-run']) return showPolicy(screen, await api.patch('/kith/protection', change));
     showPolicy(screen, await api.post('/kith/protection/preview', change));
     screen.note('Nothing was changed');

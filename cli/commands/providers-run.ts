@@ -33,7 +33,7 @@ export default defineCommand({
     const kind = mustServerKind(args.provider);
     const { app: name = kind.provider, peer, size, stack } = flags;
     const wish = { app: name, peer, size, stack, follower: !flags['no-follower'] };
-    const app = new ServerApp(context, kind, await findProvider(api, kind), wish);
+    const app = new ServerApp(context, kind, wish);
     // The agent refuses a stack whose image it lacks.
     if (stack === NEWEST_STACK.name && (await isStackAwaited(api))) await awaitStacks(api, screen);
     await app.show('Creating', ['create', 'claim']);

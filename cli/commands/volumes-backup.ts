@@ -13,7 +13,6 @@ export default defineCommand({
   flags: {
     output: { short: 'o', value: 'FILE', summary: 'file to write (default: NAME.tar.zst)' },
     peer: { value: 'PEER', summary: 'store the backup on this peer instead of in a local file' },
-    to: { isOld: true, sameAs: 'output', value: 'FILE', summary: 'the same as --output' },
   },
   details:
     'Dynos that mount the volume stop while its files are packed, and run again during the transfer. A database server that Kith runs keeps serving. The archive is not encrypted, and you can unpack it with `tar --zstd -xf FILE`. To list backups stored on peers, use `kith backups`.',
@@ -23,7 +22,7 @@ export default defineCommand({
     const app = await context.app();
     const path = volumesPath(app, args.name);
     const label = `Backing up ${screen.paintErr.cyan(args.name)} of ${screen.app(app)}`;
-    const file = flags.output ?? flags.to;
+    const file = flags.output;
     const keeper = flags.peer;
     if (keeper !== undefined) {
       if (file !== undefined) {

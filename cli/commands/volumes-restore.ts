@@ -2,7 +2,6 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { Warned } from '../../src/api/data/volume.ts';
-import { UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { COPY_MS, volumesPath, whileTold } from '../lib/data/volumes.ts';
@@ -14,10 +13,9 @@ export default defineCommand({
   ofApp: true,
   args: {
     name: { is: 'required', summary: 'name or id' },
-    file: { is: 'optional', summary: 'a .tar, .tar.gz or .tar.zst' },
+    file: { is: 'required', summary: 'a .tar, .tar.gz or .tar.zst' },
   },
   flags: {
-    from: { isOld: true, value: 'BACKUP', summary: 'an id from `kith backups`, instead of a file' },
     path: PATH_FLAG,
     confirm: confirmFlag('NAME', 'volume name, to confirm'),
   },
@@ -28,7 +26,7 @@ export default defineCommand({
     const { api, screen, args, flags, world } = context;
     const app = await context.app();
     const path = volumesPath(app, args.name);
-    const source = await sourceOf(context, flags.from, args.file);
+    const source = await sourceOf(context, args.file);
     const { id, name } = await api.get(path);
     await confirm(
       world,
@@ -50,7 +48,7 @@ export default defineCommand({
       }
       if (flags.path === undefined) return api.post(`${path}/restore`, { backup: source }, patience);
       return api.post(
-        `${copyPath(await findAnyCopy(api, source), true)}/restore`,
+        `${copyPath(await findAnyCopy(api, source))}/restore`,
         { into: { app, name: id }, path: flags.path },
         patience,
       );
@@ -67,12 +65,8 @@ export default defineCommand({
 /** The id of a copy, or a file. Checks that the file exists now, before any prompt. */
 async function sourceOf(
   { api, world }: Pick<Context, 'api' | 'world'>,
-  backup: string | undefined,
-  word: string | undefined,
+  word: string,
 ): Promise<string | { readonly file: string; readonly bytes: number }> {
-  if (backup !== undefined && word === undefined) return backup;
-  if (backup !== undefined || word === undefined)
-    throw new UsageError('Expected exactly one backup to restore', 'Specify either a file or --from BACKUP');
   const file = resolve(world.cwd, word);
   try {
     return { file, bytes: (await stat(file)).size };

@@ -100,7 +100,7 @@ async function containers({ dir, boot }: Lab): Promise<void> {
   await host.sh(`${inDyno('touch /tmp/same-dyno')}; sudo kith service:install`);
   await host.until(inDyno('test -e /tmp/same-dyno'));
   await host.sh(
-    'kith volumes:backup data --to data.tar.zst -a hello; kith volumes:restore data data.tar.zst -a hello --confirm data',
+    'kith volumes:backup data --output data.tar.zst -a hello; kith volumes:restore data data.tar.zst -a hello --confirm data',
   );
   await host.reboot();
   await host.until(`${getHello(80)} && ${READ_NOTE}`);

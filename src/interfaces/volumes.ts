@@ -25,11 +25,7 @@ export interface Volumes {
   onlineTar(ref: VolumeRef, signal: AbortSignal): Promise<AsyncIterable<Uint8Array> | null>;
   /** Stores a backup on `to`. Resolves once it is durable there and recorded in the ledger. */
   store(ref: VolumeRef, to: PeerId, isForPoint?: boolean): Promise<BackupId>;
-  /** Replaces the volume's files with an archive from this peer's blob store. */
-  restore(ref: VolumeRef, archive: BlobId): Promise<void>;
-  /**
-   * Like `restore`, but the volume's peer fetches a stored backup. Rejects with `unavailable` if no live peer has it.
-   */
+  /** Replaces the volume's files with a stored backup. Rejects with `unavailable` if no live peer has it. */
   restoreBackup(ref: VolumeRef, archive: BlobId): Promise<void>;
   /** Rejects with `unavailable` if the volume's peer does not respond. */
   status(ref: VolumeRef): Promise<VolumeStatus>;

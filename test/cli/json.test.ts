@@ -1,15 +1,9 @@
 import { expect, test } from 'vitest';
-import { trashPath } from '../../cli/lib/data/addon-trash.ts';
 import { runKith } from './run-kith.ts';
 import { StubApi } from './stub-api.ts';
 
 // The commands that no test of a cluster runs with --json.
 test.for([
-  {
-    args: ['addons:discard', 'db', '--confirm', 'db'],
-    api: { [`DELETE ${trashPath('db')}`]: { name: 'db' } },
-    prints: { name: 'db' },
-  },
   {
     args: ['builds:cancel', 'b1', '-a', 'blog'],
     api: { 'DELETE /apps/blog/builds/b1': { id: 'b1' } },

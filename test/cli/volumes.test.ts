@@ -109,14 +109,16 @@ test('volumes:backup never leaves a partial file or overwrites an existing one',
     response.writeHead(200, { 'content-length': 10 }).write('half');
     setImmediate(() => response.destroy());
   });
-  expect((await kith(stub, `volumes:backup data --to ${file}`)).status).not.toBe(0);
+  expect((await kith(stub, `volumes:backup data --output ${file}`)).status).not.toBe(0);
   expect(readdirSync(dir.path)).toEqual([]);
   stub.on(`GET ${AT}/data/backup`, (_request, response) => {
     response.writeHead(200, { 'content-length': 10 }).end('0123456789');
   });
-  expect((await kith(stub, `volumes:backup data --to ${file}`)).stderr).toContain(`done, 10 B in ${file}`);
+  expect((await kith(stub, `volumes:backup data --output ${file}`)).stderr).toContain(
+    `done, 10 B in ${file}`,
+  );
   expect(readFileSync(file, 'utf8')).toBe('0123456789');
-  expect((await kith(stub, `volumes:backup data --to ${file}`)).stderr).toContain('it already exists');
+  expect((await kith(stub, `volumes:backup data --output ${file}`)).stderr).toContain('it already exists');
 });
 
 test('volumes:restore and volumes:destroy require confirmation', async () => {
@@ -143,29 +145,12 @@ test('stores, lists and restores a backup on a peer', async () => {
     'done, 2 MB on attic: 1f0c22ab',
   );
   expect(stub.sent(`POST ${AT}/data/backups`).body).toEqual({ peer: 'attic' });
-  expect((await kith(stub, 'volumes:backup data --peer attic --to x')).stderr).toContain('two places');
+  expect((await kith(stub, 'volumes:backup data --peer attic --output x')).stderr).toContain('two places');
 
-  const KEPT = '/kith/apps/blog/volume-backups';
-  stub.on(`GET ${KEPT}`, [BACKUP, { ...BACKUP, id: '00000000', held_by: [] }]);
-  const { stdout } = await kith(stub, 'volumes:backups');
-  expect(stdout).toMatch(
-    /1f0c22ab +data +2 MB +.* attic\n00000000 +data +2 MB +.* attic \(not reachable\)\n/,
-  );
-  stub.on(`GET ${KEPT}`, []);
-  expect((await kith(stub, 'volumes:backups')).stdout).toBe('No volume backups for ⬢ blog on any peer\n');
-
-  stub.on(`POST ${AT}/data/restore`, volumeOf());
-  expect((await kith(stub, 'volumes:restore data --from 1f0c22ab')).stderr).toContain('nothing was changed');
-  await kith(stub, 'volumes:restore data --from 1f0c22ab --confirm data');
+  stub.on('GET /kith/copies', [{ id: '1f0c22ab' }]).on(`POST ${AT}/data/restore`, volumeOf());
+  expect((await kith(stub, 'volumes:restore data 1f0c22ab')).stderr).toContain('nothing was changed');
+  await kith(stub, 'volumes:restore data 1f0c22ab --confirm data');
   expect(stub.sent(`POST ${AT}/data/restore`).body).toEqual({ backup: '1f0c22ab' });
-  expect((await kith(stub, 'volumes:restore data')).stderr).toContain(
-    'Expected exactly one backup to restore',
-  );
-
-  stub.on(`DELETE ${KEPT}/1f0c22ab`, BACKUP);
-  expect((await kith(stub, 'volumes:backups:destroy 1f0c22ab')).stderr).toContain('nothing was changed');
-  await kith(stub, 'volumes:backups:destroy 1f0c22ab --confirm 1f0c22ab');
-  expect(stub.asked).toContain(`DELETE ${KEPT}/1f0c22ab`);
 });
 
 test('volumes:replicate reports a copy only once it is complete', async () => {

@@ -162,9 +162,9 @@ test('the overruled host follows again, and its old data can be opened and delet
   const { id, into } = await ash.json<{ id: string; into: { name: string } }>(words?.split(' ') ?? []);
   const count = `SELECT count(*) || ' in all' FROM t`;
   expect(await ash.kith(['pg:psql', into.name, '-a', 'blog', '-c', count])).toContain(` ${rows - 1} in all`);
-  expect((await ash.tryKith(['kept:destroy', id])).status).toBe(2);
-  expect(await birch.kith(['kept'])).toContain(id);
-  await ash.kith(['kept:destroy', id, '--confirm', id]);
+  expect((await ash.tryKith(['backups:destroy', id])).status).toBe(2);
+  expect(await birch.kith(['backups'])).toContain(id);
+  await ash.kith(['backups:destroy', id, '--confirm', id]);
   expect(await readdir(kept)).toEqual([]);
   expect(await finding(ash, 'database_copy_kept')).toBeUndefined();
 });

@@ -184,7 +184,7 @@ test('destroying an add-on drops its database from the server', { timeout: TEST_
 test('restores a destroyed add-on from the trash with its rows and keys', { timeout: TEST_MS }, async () => {
   await ash.kith(['addons:destroy', 'REDIS', '-a', APP, '--confirm', APP]);
   type Trashed = { readonly name: string; readonly bytes: number | null };
-  const trash = (): Promise<readonly Trashed[]> => birch.json<readonly Trashed[]>(['addons:trash']);
+  const trash = (): Promise<readonly Trashed[]> => birch.call<readonly Trashed[]>('/kith/addon-trash');
   const kept = await eventually(
     async () => {
       const found = await trash();
@@ -192,7 +192,7 @@ test('restores a destroyed add-on from the trash with its rows and keys', { time
     },
     { withinMs: WAIT_MS },
   );
-  for (const { name } of kept) await cedar.json(['addons:restore', name]);
+  for (const { name } of kept) await cedar.json(['backups:restore', name]);
   expect(await redis(ash, 'GET', 'cat')).toContain("Tom's");
   const asked = await cedar.kith(['pg:psql', '-a', APP, '-c', 'SELECT count(*) > 6 FROM visits']);
   expect(asked).toMatch(/^ t$/m);
@@ -242,19 +242,12 @@ test(
       };
       await eventually(told, { withinMs: WAIT_MS, everyMs: 500 });
     }
-    const [backup] = await birch.json<readonly VolumeBackupResource[]>(['volumes:backups', '-a', POSTGRESQL]);
+    const [backup] = await birch.call<readonly VolumeBackupResource[]>(
+      `/kith/apps/${POSTGRESQL}/volume-backups`,
+    );
     expect(backup?.held_by.map(({ name }) => name)).toEqual(['birch']);
     await ash.kith(['volumes:create', 'data', '--peer', 'ash', '-a', POSTGRESQL]);
-    await ash.kith([
-      'volumes:restore',
-      'data',
-      '--from',
-      backup?.id ?? '',
-      '--confirm',
-      'data',
-      '-a',
-      POSTGRESQL,
-    ]);
+    await ash.kith(['volumes:restore', 'data', backup?.id ?? '', '--confirm', 'data', '-a', POSTGRESQL]);
     await birch.kith(['providers:run', POSTGRESQL]);
     const count = ['pg:psql', '-a', APP, '-c', 'SELECT count(*) > 6 FROM visits'];
     expect(await eventually(() => ash.kith(count), { withinMs: WAIT_MS, everyMs: 500 })).toMatch(/^ t$/m);

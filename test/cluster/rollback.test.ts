@@ -69,7 +69,7 @@ test('rolls a database back into a new add-on', SLOW, async () => {
 test('backs up the running server, and keeps the times that restoring it undoes', SLOW, async () => {
   const file = join(cluster.dir, 'data.tar.zst');
   const started = await sql('SELECT pg_postmaster_start_time()');
-  await ash.kith(['volumes:backup', 'data', '--to', file, '-a', SERVER]);
+  await ash.kith(['volumes:backup', 'data', '--output', file, '-a', SERVER]);
   expect(await sql('SELECT pg_postmaster_start_time()')).toEqual(started);
   const undone = await insert('cat');
   await copyWal();
@@ -133,7 +133,7 @@ test('a backup keeps the rows of unlogged tables, and the server running', SLOW,
     INSERT INTO "Log *" (who) VALUES (1)`);
   await sql('ALTER TABLE words SET UNLOGGED', 'OLD');
   const started = await sql('SELECT pg_postmaster_start_time()');
-  await ash.kith(['volumes:backup', 'data', '--to', file, '-a', SERVER]);
+  await ash.kith(['volumes:backup', 'data', '--output', file, '-a', SERVER]);
   expect(await ash.kith(['logs', '-a', SERVER])).not.toContain('Stopping the server to back it up');
   expect(await sql('SELECT pg_postmaster_start_time()')).toEqual(started);
   await ash.kith(['volumes:restore', 'data', file, '-a', SERVER, '--confirm', 'data']);

@@ -92,7 +92,7 @@ describe('Redis add-ons', () => {
     );
     await ash.kith(blog('addons:destroy LRU --confirm blog'));
     await eventually(async () => !(await ash.kith(['apps'])).includes(server), { withinMs: WAIT_MS });
-    expect(await ash.json(['addons:trash'])).toMatchObject([{ name: server, bytes: expect.any(Number) }]);
+    expect(await ash.call('/kith/addon-trash')).toMatchObject([{ name: server, bytes: expect.any(Number) }]);
   });
 
   test('move off a shared server with every acknowledged write', async () => {

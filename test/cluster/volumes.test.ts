@@ -152,7 +152,7 @@ test(
     await eventually(() => copiesAt(birch).length === 0 && copiesAt(cedar).length === 1, WITHIN);
 
     const file = join(cluster.dir, 'data.tar.zst');
-    await birch.kith(['volumes:backup', 'data', '--to', file, '-a', APP]);
+    await birch.kith(['volumes:backup', 'data', '--output', file, '-a', APP]);
     expect(await count(birch, 'two')).toBe(5);
     expect(await count(birch, 'two')).toBe(6);
     await ash.kith(['volumes:restore', 'data', file, '--confirm', 'data', '-a', APP]);
@@ -250,12 +250,12 @@ test(
     await ash.kith(['volumes:unmount', 'data', '-a', APP]);
     await ash.kith(['volumes:destroy', 'data', '--confirm', 'data', '-a', APP]);
     await ash.kith(['volumes:create', 'data', '--peer', 'ash', '-a', APP]);
-    const from = ['--from', backup.id, '--confirm', 'data', '-a', APP];
+    const from = [backup.id, '--confirm', 'data', '-a', APP];
     await ash.kith(['volumes:restore', 'data', ...from]);
     await ash.kith(['volumes:mount', 'data', 'web:/app/data', '-a', APP]);
     await runsOn(ash, ash);
     expect(await count(ash, 'two')).toBe(held + 1);
-    await ash.kith(['volumes:backups:destroy', backup.id, '--confirm', backup.id, '-a', APP]);
+    await ash.kith(['backups:destroy', backup.id, '--confirm', backup.id]);
     const left = await ash.call<readonly VolumeBackupResource[]>(`/kith/apps/${APP}/volume-backups`);
     expect(left.map(({ id }) => id)).not.toContain(backup.id);
     await lost.start();

@@ -87,7 +87,7 @@ test('a restore keeps owners, and a stopped dyno leaves no Docker volume', SLOW,
   const temporary = container?.Mounts.filter(({ Type }) => Type === 'volume') ?? [];
   expect(temporary).toMatchObject([{ Destination: '/notes' }]);
   const archive = join(cluster.dir, 'data.tar.zst');
-  await kith('volumes:backup', 'data', '--to', archive);
+  await kith('volumes:backup', 'data', '--output', archive);
   await kith('volumes:restore', 'data', archive, '--confirm', 'data');
   await answers(ash, APP, /^\.=999:999:700 seed=999:5:640 tool=70:71:755 /);
   await logged('stopped by QUIT');

@@ -13,7 +13,6 @@ export type Member = {
   readonly wire: Wire;
   /** The holder's name for the connection. */
   readonly name: string;
-  /** Whether the holder remembers the names in a connection's last beat. */
   /** Whether the folders still equal the holder's last instant. */
   readonly isUnchanged: () => Promise<boolean>;
 };

@@ -81,7 +81,6 @@ export class Wire {
   /** Of the frame that is arriving, once its head is complete. */
   #lengths: { readonly text: number; readonly data: number } | null = null;
   #silentTicks = 0;
-  #mayDeflate = false;
   #changed = Promise.withResolvers<void>();
 
   /** @param host the other side's name */
@@ -114,7 +113,7 @@ export class Wire {
     while (this.#channel.writableNeedDrain && !this.signal.aborted) await this.#changed.promise;
     this.signal.throwIfAborted();
     const isSmall = data.length >= DEFLATED_BYTES.min && data.length <= DEFLATED_BYTES.max;
-    if (message.tag !== 'data' || !isSmall || !this.#mayDeflate) this.#write(message, data);
+    if (message.tag !== 'data' || !isSmall) this.#write(message, data);
     else this.#write({ ...message, tag: 'deflated' }, deflateRawSync(data, { level: 1 }));
   }
 

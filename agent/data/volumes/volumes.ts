@@ -25,6 +25,7 @@
  * volume to a copy that it unpacked from a backup (agent/data/backups/recover-volume.ts). The other is a mirror that takes
  * over (src/data/roles/live-copies/step-mirror.ts).
  */
+import { FROM_HOLDERS } from '../../../src/previous-release.ts';
 import { addAbortListener } from 'node:events';
 import { z } from 'zod';
 import { peerRef } from '../../../src/api/peer-names.ts';
@@ -72,7 +73,7 @@ const requestShape = z.discriminatedUnion('do', [
   z.object({ do: z.literal('cancel'), ...ref }),
   z.object({ do: z.literal('store'), ...ref, to: peer, isForPoint: z.boolean().optional() }),
   z.object({ do: z.literal('keep'), ...ref, archive }),
-  z.object({ do: z.literal('restore'), ...ref, archive, from: z.literal('holders').exactOptional() }),
+  z.object({ do: z.literal('restore'), ...ref, archive }),
   z.object({ do: z.literal('receive'), ...ref, copy, archive }),
   z.object({ do: z.literal('status'), ...ref }),
   z.object({ do: z.literal('has-files'), ...ref }),
@@ -173,16 +174,12 @@ export class AgentVolumes implements Volumes {
     return this.#parts.onlineBackup(ref, signal);
   }
 
-  async restore({ app, volume }: VolumeRef, blob: BlobId): Promise<void> {
-    await this.#askOwner({ do: 'restore', app, volume, archive: blob }, COPY_MS, anyReply);
-  }
-
   async store({ app, volume }: VolumeRef, to: PeerId, isForPoint: boolean = false): Promise<BackupId> {
     return (await this.#askOwner({ do: 'store', app, volume, to, isForPoint }, COPY_MS, storedShape)).backup;
   }
 
   async restoreBackup({ app, volume }: VolumeRef, blob: BlobId): Promise<void> {
-    await this.#askOwner({ do: 'restore', app, volume, archive: blob, from: 'holders' }, COPY_MS, anyReply);
+    await this.#askOwner({ do: 'restore', app, volume, archive: blob, ...FROM_HOLDERS }, COPY_MS, anyReply);
   }
 
   status({ app, volume }: VolumeRef): Promise<VolumeStatus> {
@@ -246,10 +243,8 @@ export class AgentVolumes implements Volumes {
         return { backup: await this.#copying.store({ app, volume }, asked.to, asked.isForPoint) };
       case 'keep':
         return this.#copying.keep(asked.archive, from);
-      case 'restore': {
-        const givers = asked.from === undefined ? [from] : this.#parts.holders(asked.archive);
-        return this.#copying.restore({ app, volume }, asked.archive, givers);
-      }
+      case 'restore':
+        return this.#copying.restore({ app, volume }, asked.archive, this.#parts.holders(asked.archive));
       case 'receive':
         return this.#copying.receive(volume, asked.copy, asked.archive, from);
       case 'status':

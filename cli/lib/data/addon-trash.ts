@@ -14,9 +14,9 @@ export function trashPath(addon: string): `/kith/addon-trash/${string}` {
   return `${PATH}/${encodeURIComponent(addon)}`;
 }
 
-/** Lists destroyed add-ons whose data is still kept. Empty for older agents, which lack this endpoint. */
-export async function listTrash(api: Client): Promise<readonly TrashedAddonResource[]> {
-  return (await orAbsent(api.get(PATH))) ?? [];
+/** Lists destroyed add-ons whose data is still kept. */
+export function listTrash(api: Client): Promise<readonly TrashedAddonResource[]> {
+  return api.get(PATH);
 }
 
 /** Creates a destroyed add-on again, and waits until it has its data. */

@@ -1,7 +1,6 @@
 import type { AppRestoreResource, TrashedAppResource } from '../../../src/api/data/app-trash.ts';
 import { restoreCommand } from '../../../src/api/data/ended-data.ts';
 import type { Client } from '../api/client.ts';
-import { orAbsent } from '../api/or-absent.ts';
 import { poll } from '../api/poll.ts';
 import { waitUntilSteady } from '../deploys/compose/apply/wait.ts';
 import { CliError } from '../line/cli-error.ts';
@@ -11,12 +10,8 @@ import { remoteApp } from '../deploys/push/git.ts';
 
 const DATA_MS = 30 * 60_000;
 
-export async function listTrashedApps(api: Client): Promise<readonly TrashedAppResource[]> {
-  const entries = await orAbsent(api.get('/kith/trash/apps'));
-  if (entries !== null) return entries;
-  throw new CliError("This peer's agent is too old to restore apps", {
-    hint: 'Upgrade it within a week of the destruction: see `kith help upgrade`',
-  });
+export function listTrashedApps(api: Client): Promise<readonly TrashedAppResource[]> {
+  return api.get('/kith/trash/apps');
 }
 
 /** The cluster finishes a restore by itself, so a repeat only waits again. */
@@ -88,7 +83,7 @@ async function warnOfDynoCopies(
   }
 }
 
-/** Says nothing if the app cannot be restored, as with an older agent. The destruction has succeeded either way. */
+/** Says nothing if the app cannot be restored. The destruction has succeeded either way. */
 export async function offerRestore({ api, screen }: Context, app: string): Promise<void> {
   if (screen.isJson) return;
   const entries = await api.get('/kith/trash/apps').catch(() => []);

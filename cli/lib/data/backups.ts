@@ -145,7 +145,7 @@ async function mustBeNewFile(path: string, hint: string): Promise<void> {
     throw new CliError(`Cannot write "${path}": it already exists`, { hint });
 }
 
-/** Says what a recovery would lose. An older agent says nothing. */
+/** Says what a recovery would lose. Null if the volume is gone. */
 export async function warnOfLosses(
   { api, screen }: Session,
   { app, name }: { readonly app: string; readonly name: string },

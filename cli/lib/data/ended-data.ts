@@ -7,7 +7,7 @@ const TRASHED_MS = 180_000;
 
 /**
  * Says what happens to the data that the app's dynos have outside volumes, after a change that ends them. Asking first
- * would delay the change. Never fails, because the change is saved, and older agents cannot tell.
+ * would delay the change. Never fails, because the change is saved.
  * @param began the `performance.now()` before the change; by default, the time of the newest release
  * @param isEnded picks the dynos that the change ends, by their type and index
  */

@@ -5,8 +5,7 @@ import {
 } from '../../../src/api/files/file-types.ts';
 import { decodeRaw, encodeRaw, isUtf8, rawOf } from '../../../src/api/files/raw-path.ts';
 import { FILE_STATES, searchSummary, sourceText } from '../../../src/api/files/search-words.ts';
-import { orAbsent } from '../api/or-absent.ts';
-import { CliError, UsageError } from '../line/cli-error.ts';
+import { UsageError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { formatBytes } from '../print/bytes.ts';
 import { toTerminal } from '../print/paint.ts';
@@ -43,13 +42,7 @@ export async function findFiles(
     );
   const query = `name=${encodeRaw(rawOf(name))}&seconds=${seconds}${app === null ? '' : `&app=${app}`}`;
   screen.note(`Searching all folders, backups and the trash for up to ${seconds} s`);
-  const found = await orAbsent(
-    api.get(`/kith/file-search?${query}`, { timeoutMs: (seconds + EXTRA_SECONDS) * 1_000 }),
-  );
-  if (found === null)
-    throw new CliError('This host runs an older agent, which cannot search for files', {
-      hint: 'See `kith help upgrade`',
-    });
+  const found = await api.get(`/kith/file-search?${query}`, { timeoutMs: (seconds + EXTRA_SECONDS) * 1_000 });
   if (screen.isJson) return screen.json(found);
   for (const file of found.files) printFile(screen, file);
   screen.line(searchSummary(found, name));

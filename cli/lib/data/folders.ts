@@ -8,7 +8,6 @@ import { CliError, UsageError } from '../line/cli-error.ts';
 import { confirm } from '../line/confirm.ts';
 import { formatBytes } from '../print/bytes.ts';
 import { formatDate } from '../print/time.ts';
-import { orAbsent } from '../api/or-absent.ts';
 import { COPY_MS } from './volumes.ts';
 
 export type NewFolder = { readonly name: string; readonly path: string; readonly peers: readonly string[] };
@@ -49,7 +48,6 @@ export async function setFolderBackups(
   name: string,
   backups: boolean,
 ): Promise<FolderResource> {
-  await mustKnowBackups(api, name);
   const changed = await api.patch(
     `/kith/folders/${encodeURIComponent(name)}`,
     { backups },
@@ -82,7 +80,6 @@ export async function restoreFolder(
     );
   if (flags.reset || flags.deleted || (flags.into ?? flags.app ?? flags.database ?? flags.as) !== undefined)
     throw new UsageError('--folder goes only with --path and --overwrite', 'See `kith help backups:restore`');
-  await mustKnowBackups(api, folder);
   if (overwrite)
     await confirm(
       world,
@@ -117,14 +114,6 @@ export async function restoreFolder(
     });
   if (!screen.isJson && !overwrite && path !== undefined && done.added === 0 && done.warnings.length === 0)
     screen.note('To replace the files that are there, add --overwrite');
-}
-
-async function mustKnowBackups(api: Context['api'], name: string): Promise<void> {
-  const found = (await orAbsent(api.get('/kith/folders')))?.find((each) => each.name === name);
-  if (found === undefined || found.backups !== undefined) return;
-  throw new CliError('This host runs an older agent, which cannot back up host folders', {
-    hint: 'See `kith help upgrade`',
-  });
 }
 
 export function printFolders(screen: Screen, folders: readonly FolderResource[]): void {

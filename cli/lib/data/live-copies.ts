@@ -17,7 +17,7 @@ type Wish = Consent & {
 
 /** The agent retries failed rounds, so a short fault does not end the wait. */
 const FAULT_MS_MAX = 30_000;
-/** The hosts confirm within seconds, but older agents can take 30 s for a first lease. */
+/** The hosts confirm within seconds. */
 const CONFIRM_MS_MAX = 60_000;
 /** The report of a copy's age may itself be this old. */
 const REPORT_MS = 2_000;

@@ -1,7 +1,6 @@
 /* Restore points, the trash and kept data: the copies that are not backups. */
 import type { OtherCopiesResource, OtherCopyResource } from '../../../src/api/data/other-copy-types.ts';
 import type { Client } from '../api/client.ts';
-import { orAbsent } from '../api/or-absent.ts';
 import { loadFields, type LoadFlags } from './databases/load-flags.ts';
 import { openKept } from './databases/open-kept.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
@@ -19,12 +18,8 @@ import { noteNewVolumes } from './keep-data.ts';
 type Option = 'into' | 'path' | 'app' | 'as' | 'database';
 export type RestoreFlags = Readonly<Record<Option | 'confirm', string | undefined>> & LoadFlags;
 
-export const TOO_OLD =
-  'This agent is too old to list restore points, trashed files and kept data here. See `kith help upgrade`';
-
-/** Null for an older agent. */
-export function readOthers(api: Client, id?: string): Promise<OtherCopiesResource | null> {
-  return orAbsent(api.get(`/kith/copies/others?${id === undefined ? '' : `id=${encodeURIComponent(id)}`}`));
+export function readOthers(api: Client, id?: string): Promise<OtherCopiesResource> {
+  return api.get(`/kith/copies/others?${id === undefined ? '' : `id=${encodeURIComponent(id)}`}`);
 }
 
 /** Also takes the name of a destroyed add-on. */
@@ -32,11 +27,11 @@ export async function findAnyCopy(api: Client, id: string): Promise<ListedCopy |
   const backup = await findBackup(api, id);
   if (backup !== undefined) return backup;
   const others = await readOthers(api, id);
-  if (others?.copies[0] !== undefined) return others.copies[0];
+  if (others.copies[0] !== undefined) return others.copies[0];
   const addon = (await listTrash(api)).find(({ name }) => name === id);
   if (addon !== undefined) return findAnyCopy(api, addon.bytes === null ? addon.id : addon.id.slice(0, 8));
-  const silent = others?.silent_peers.join(', ');
-  const why = others === null ? `. ${TOO_OLD}` : silent && `. These hosts did not answer: ${silent}`;
+  const silent = others.silent_peers.join(', ');
+  const why = silent && `. These hosts did not answer: ${silent}`;
   throw new CliError(`Couldn't find the backup "${id}"`, { hint: `See \`kith backups\`${why}` });
 }
 

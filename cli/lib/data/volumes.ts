@@ -2,7 +2,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { VolumeResource } from '../../../src/api/data/volume.ts';
 import type { VolumeShareResource } from '../../../src/api/data/volume-share.ts';
 import type { Client } from '../api/client.ts';
-import { orAbsent } from '../api/or-absent.ts';
 import { UsageError } from '../line/cli-error.ts';
 import type { Paint } from '../print/paint.ts';
 import { describeRestoreProgress } from '../../../src/api/data/running-restore.ts';
@@ -21,14 +20,6 @@ export function volumesPath(app: string, volume = ''): string {
   return volume === '' ? path : `${path}/${encodeURIComponent(volume)}`;
 }
 
-/** The API path of an app's stored backups, or of one backup. */
-export function backupsPath(app: string): `/kith/apps/${string}/volume-backups`;
-export function backupsPath(app: string, backup: string): `/kith/apps/${string}/volume-backups/${string}`;
-export function backupsPath(app: string, backup = ''): string {
-  const path = `/kith/apps/${encodeURIComponent(app)}/volume-backups` as const;
-  return backup === '' ? path : `${path}/${encodeURIComponent(backup)}`;
-}
-
 /** The API path of the shares that an app takes part in, or of one share. */
 export function sharesPath(app: string): `/kith/apps/${string}/volume-shares`;
 export function sharesPath(app: string, share: string): `/kith/apps/${string}/volume-shares/${string}`;
@@ -37,9 +28,8 @@ export function sharesPath(app: string, share = ''): string {
   return share === '' ? path : `${path}/${share}`;
 }
 
-/** Agents before format 5 lack this endpoint, and have no shares. */
-export async function readShares(api: Client, app: string): Promise<readonly VolumeShareResource[]> {
-  return (await orAbsent(api.get(sharesPath(app)))) ?? [];
+export function readShares(api: Client, app: string): Promise<readonly VolumeShareResource[]> {
+  return api.get(sharesPath(app));
 }
 
 export function paintVolumeState({ state }: VolumeResource, paint: Paint): string {

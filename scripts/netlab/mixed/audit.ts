@@ -87,7 +87,17 @@ async function readDatabase(
 ): Promise<readonly string[]> {
   const { sound, servers } = home;
   const name = `KEPT_${id.toUpperCase()}`;
-  const answer = await sound.kith('kept:open', id, servers[engine].addon, '--as', name, '--json', '-a', APP);
+  const answer = await sound.kith(
+    'backups:restore',
+    id,
+    '--database',
+    servers[engine].addon,
+    '--as',
+    name,
+    '--json',
+    '-a',
+    APP,
+  );
   const { into } = JSON.parse(answer) as { into: { id: string } };
   const ids = await until(
     'the kept rows',

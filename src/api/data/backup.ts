@@ -34,7 +34,7 @@ type About = {
   readonly app: AppRef | null;
   /** `the cluster`, `volume data of blog`. */
   readonly subject: string;
-  /** The name of the volume or database. Older agents omit it. */
+  /** The name of the volume or database. Absent for the cluster. */
   readonly subject_name?: string;
   /** A peer's name, `PEER:/PATH`, `site:NAME` or a bucket's URL. */
   readonly location: string;
@@ -61,8 +61,7 @@ export type BackupScheduleResource = About & {
   readonly cron: string;
   readonly time_zone: string;
   readonly keep: number;
-  /** Older agents omit this and the fields below. */
-  readonly engine?: 'restic' | 'archive';
+  readonly engine: 'restic' | 'archive';
   /** The volume's name, if the subject is one. */
   readonly volume?: string;
   /** The restic repository's name in the target. */

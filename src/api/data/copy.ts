@@ -34,7 +34,7 @@ export type RunningBackupResource = About & {
   readonly total_bytes: number | null;
   /** In a backup of the cluster, the part to which the bytes and the time apply, such as `host folder photos`. */
   readonly part?: string;
-  /** At the pace so far. Older agents omit it. */
+  /** At the pace so far. */
   readonly seconds_left?: number | null;
   readonly started_at: string;
 };
@@ -43,12 +43,12 @@ export type RunningBackupResource = About & {
 export type RecoveryPreviewResource = {
   readonly uses_live_copy: boolean;
   readonly losses: readonly string[];
-  /** The reachable backups that the request may name, newest first. Older agents leave out this and the next field. */
-  readonly backups?: readonly CopyResource[];
+  /** The reachable backups that the request may name, newest first. */
+  readonly backups: readonly CopyResource[];
   /** A recovery has begun, so the only choice left is the backup `none`. */
-  readonly unfinished?: boolean;
-  /** Why the recovery would fail, if that is known. Older agents leave it out. */
-  readonly obstacle?: string | null;
+  readonly unfinished: boolean;
+  /** Why the recovery would fail, if that is known. */
+  readonly obstacle: string | null;
 };
 
 const NOUNS = {

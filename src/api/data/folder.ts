@@ -22,10 +22,10 @@ export type FolderResource = {
   }[];
   /** The apps that mount it. */
   readonly apps: readonly { readonly id: string; readonly name: string }[];
-  /** Whether backups of the cluster include it. Older agents leave out this and the next field. */
-  readonly backups?: boolean;
+  /** Whether backups of the cluster include it. */
+  readonly backups: boolean;
   /** The newest backup of the cluster that has it. */
-  readonly last_backup?: { readonly id: string; readonly created_at: string; readonly bytes: number } | null;
+  readonly last_backup: { readonly id: string; readonly created_at: string; readonly bytes: number } | null;
   /** The mounts inside the folder that this backup lacks, relative to the folder. Absent if there are none. */
   readonly missing_mounts?: readonly string[];
   /** For a host folder whose hosts were all removed, the command that adds it again with its former path. */

@@ -16,10 +16,10 @@ export type KeptCopyResource = {
   readonly app: { readonly id: string; readonly name: string } | null;
   /** Null for files that are not a database. */
   readonly engine: Engine | null;
-  /** Null if the volume is gone. Older agents leave out this and the next field. */
-  readonly volume?: { readonly id: string; readonly name: string } | null;
+  /** Null if the volume is gone. */
+  readonly volume: { readonly id: string; readonly name: string } | null;
   /** When the host set the data aside, if that is known. */
-  readonly kept_at?: string | null;
+  readonly kept_at: string | null;
   /** After a takeover, the span of the writes that only this copy has. */
   readonly lost_seconds?: number;
 };

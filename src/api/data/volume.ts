@@ -23,8 +23,8 @@ export type VolumeResource = {
   readonly state: VolumeState;
   /** The peer that stores the files. */
   readonly peer: { readonly id: string; readonly name: string };
-  /** The peer to which it returns after a failover or a drain. Older agents leave it out. */
-  readonly home?: VolumeResource['peer'];
+  /** The peer to which it returns after a failover or a drain. */
+  readonly home: VolumeResource['peer'];
   /** The peer with the second copy of a database server's data, if any. */
   readonly follower?: VolumeResource['peer'];
   /** Present if a user asked for one. */

@@ -36,8 +36,8 @@ export type ServerStatus = {
   /** Rises with each new primary. Null, like `cause`, until it has had a follower. */
   readonly epoch: number | null;
   readonly cause: Roles['cause'] | null;
-  /** The host to which the primary returns after a failover, a drain or a restart. Older agents leave it out. */
-  readonly home?: PeerRef;
+  /** The host to which the primary returns after a failover, a drain or a restart. */
+  readonly home: PeerRef;
   readonly primary: CopyStatus;
   readonly follower: FollowerStatus | null;
   /** The host of the last complete follower, until the new one is complete. */

@@ -6,7 +6,7 @@ export type LiveCopyResource = {
   readonly state: 'waiting' | 'copying' | 'current' | 'stale' | 'unreachable';
   readonly peer: { readonly id: string; readonly name: string } | null;
   readonly failover: MirrorWish['failover'];
-  /** How long the copy waits for a silent host. Absent with manual failover, and from older agents. */
+  /** How long the copy waits for a silent host. Absent with manual failover. */
   readonly failover_wait_seconds?: number;
   /** Present if the cluster's policy made the copy, and no user has changed it. */
   readonly inherited?: true;
@@ -16,7 +16,7 @@ export type LiveCopyResource = {
   readonly sent_bytes: number | null;
   /** The size of the files, during a large first copy. A copy that resumes sends less. */
   readonly total_bytes?: number;
-  /** With `total_bytes`: how much of that has arrived, also in earlier attempts. Absent from older agents. */
+  /** With `total_bytes`: how much of that has arrived, also in earlier attempts. */
   readonly copied_bytes?: number;
   /** With `copied_bytes`. Null until the pace is known. */
   readonly seconds_left?: number | null;
@@ -28,7 +28,7 @@ export type LiveCopyResource = {
   readonly why_no_failover: string | null;
   /** Present while only the other hosts' confirmation of the failover or of a new wait is missing, which normally takes seconds. */
   readonly prepares_failover?: true;
-  /** Absent until the copying has begun, and if an agent is too old. */
+  /** Absent until the copying has begun. */
   readonly verification?: VerificationResource;
 };
 

@@ -31,8 +31,7 @@ function scheduleDrafts(
   const parents = headsOf(state.backups.schedules.get(schedule.id));
   if (schedule.target.type === 'site') return [{ parents, body: { kind: 'backup.site-schedule', schedule } }];
   if (schedule.repository === undefined) return [{ parents, body: { kind: 'backup.schedule', schedule } }];
-  const body = { kind: 'restic.schedule', schedule } as const;
-  return [{ parents, body }];
+  return [{ parents, body: { kind: 'restic.schedule', schedule } }];
 }
 
 export function recordBackup(

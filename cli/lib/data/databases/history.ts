@@ -14,7 +14,7 @@ function historyOf(api: Client, { id }: AddonResource): Promise<HistoryResource>
   return api.get(`/kith/addons/${id}/history`);
 }
 
-/** The line for `pg:info`. Older agents and servers that Kith does not run have none. */
+/** The line for `pg:info`. A server that Kith does not run has none. */
 export async function rollbackFact(api: Client, addon: AddonResource): Promise<Record<string, string>> {
   if (addon.addon_service.name !== POSTGRESQL.service) return {};
   const history = await historyOf(api, addon).catch(() => null);

@@ -8,7 +8,7 @@ export const LOAD_FLAGS = {
 
 export type LoadFlags = Readonly<Record<keyof typeof LOAD_FLAGS, boolean>>;
 
-/** The fields of a request that restores a backup. An older agent saves nothing in the trash, so only a flag sends `reset`. */
+/** The fields of a request that restores a backup. */
 export function loadFields(flags: LoadFlags): { readonly reset?: boolean; readonly trash: boolean } {
   return { ...((flags.reset || flags['keep-others']) && { reset: flags.reset }), trash: !flags['no-trash'] };
 }

@@ -8,7 +8,6 @@ import type { OutliersResource, PostgresResource } from '../../../../src/api/add
 import { shortened } from '../../../../src/data/databases/postgres-log/mask-statement.ts';
 import { messageOf } from '../../../../src/errors.ts';
 import type { Client } from '../../api/client.ts';
-import { ApiError, CliError } from '../../line/cli-error.ts';
 import { formatBytes } from '../../print/bytes.ts';
 import type { Screen } from '../../print/screen.ts';
 
@@ -22,7 +21,7 @@ export async function readActivity(api: Client, { id }: AddonResource, isDown: b
   if (isDown) return { database: null, outliers: { statements: [], why_unavailable: 'The server is down' } };
   let database: PostgresResource | null = null;
   try {
-    database = await api.get(`/kith/addons/${id}/postgres`).catch(explainOlderAgent);
+    database = await api.get(`/kith/addons/${id}/postgres`);
     const found = await api.get(`/kith/addons/${id}/outliers`);
     return { database, outliers: { ...found, statements: found.statements.slice(0, OUTLIERS_SHOWN) } };
   } catch (error) {
@@ -58,12 +57,4 @@ export function showStatements(
     (each) => `  ${describeCost(each)}: ${shortened(each.query, STATEMENT_CHARS)}`,
   );
   if (costs.length > 0) screen.lines(['', 'Costliest statements:', ...costs]);
-}
-
-/** For a request about an add-on that is known to exist. */
-export function explainOlderAgent(error: unknown): never {
-  if (!(error instanceof ApiError) || error.status !== 404) throw error;
-  throw new CliError("This host's version of Kith has no statistics of databases", {
-    hint: 'To upgrade it, see `kith help upgrade`',
-  });
 }

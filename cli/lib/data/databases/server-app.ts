@@ -10,13 +10,11 @@ import type {
   SetupProgress,
   SetupStep,
 } from '../../../../src/data/databases/setup/setup-types.ts';
-import { startHint, takeSteps, UP_MS } from '../../../../src/data/databases/setup/take-steps.ts';
-import { PlatformError } from '../../../../src/errors.ts';
+import { startHint, UP_MS } from '../../../../src/data/databases/setup/take-steps.ts';
 import type { Client } from '../../api/client.ts';
 import { poll } from '../../api/poll.ts';
 import { ApiError, CliError, UnreachableError, UsageError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
-import { olderAgentSite } from './older-agent-site.ts';
 import { BUILD_MS } from './server-build.ts';
 
 export function mustServerKind(provider: string): ServerKind {
@@ -38,14 +36,12 @@ export class ServerApp {
   readonly name: string;
   readonly #context: Context;
   readonly #kind: ServerKind;
-  readonly #provider: ProviderResource | undefined;
   readonly #wish: ServerWish;
 
-  constructor(context: Context, kind: ServerKind, provider: ProviderResource | undefined, wish: ServerWish) {
+  constructor(context: Context, kind: ServerKind, wish: ServerWish) {
     this.name = wish.app;
     this.#context = context;
     this.#kind = kind;
-    this.#provider = provider;
     this.#wish = wish;
   }
 
@@ -53,8 +49,6 @@ export class ServerApp {
     const [kind, wish] = [this.#kind, { ...this.#wish, ...extras }];
     const deadline = performance.now() + BUILD_MS;
     try {
-      if (this.#provider?.can_set_up !== true)
-        return await takeSteps(olderAgentSite(this.#context, kind, this.#provider, wish), kind, wish, steps);
       const path = `/kith/providers/${kind.provider}/actions/set-up` as const;
       return await this.#context.api.post(path, { ...wish, steps }, { timeoutMs: BUILD_MS });
     } catch (error) {
@@ -63,9 +57,7 @@ export class ServerApp {
           hint: `See \`kith builds -a ${this.name}\`, then run this again`,
         });
       }
-      // A refusal has the same exit status with every agent.
-      const isRefusal =
-        error instanceof PlatformError || (error instanceof ApiError && error.id === 'setup_failed');
+      const isRefusal = error instanceof ApiError && error.id === 'setup_failed';
       throw isRefusal ? new CliError(error.message, { hint: error.hint }) : error;
     }
   }

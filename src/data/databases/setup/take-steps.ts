@@ -13,7 +13,7 @@ export const UP_MS = 5 * 60_000;
 
 export type SetupActions = Readonly<Record<Exclude<SetupStep, 'up' | 'setting'>, () => Promise<unknown>>>;
 
-/** Reads and changes one server: through the ledger in an agent, or through the API of an older agent. */
+/** Reads and changes one server. */
 export type SetupSite = {
   look(): Promise<ServerState>;
   take(step: keyof SetupActions): Promise<unknown>;

@@ -226,7 +226,7 @@ export const FEATURES: Readonly<Record<string, (owner: Owner) => Promise<void>>>
     await owner.awaits('/kith/providers/kith-postgresql/status', { survives: 'automatic' });
     await owner.runs(
       `addons:destroy ${name} --wait --confirm blog`,
-      `addons:discard ${name} --confirm ${name}`,
+      `backups:destroy ${name} --confirm ${name}`,
     );
     await owner.runs('apps:destroy -a kith-postgresql --confirm kith-postgresql');
   },

@@ -18,15 +18,12 @@ export async function mustStatus(api: Client, engine: Engine, app?: string): Pro
   const used = engine === 'redis' && app !== undefined ? await redisServerOf(api, app) : undefined;
   const status = used ?? (await orAbsent(api.get(`/kith/providers/${provider}/status`)));
   if (status !== null) return status;
-  const providers = await api.get('/kith/providers');
-  if (providers.some(({ id, app }) => id === provider && app != null))
-    throw new CliError('This agent is too old for followers', { hint: 'Run `kith upgrade PACKAGE`' });
   throw new CliError(`Kith does not run a ${title} server in this cluster`, {
     hint: `To start one: kith providers:run ${provider}`,
   });
 }
 
-/** The database servers that an app uses or runs. An older agent reports none. */
+/** The database servers that an app uses or runs. None if the app is gone. */
 export async function serversOf(api: Client, app: string): Promise<readonly ServerStatus[]> {
   return (await orAbsent(api.get(`/kith/apps/${encodeURIComponent(app)}/servers`))) ?? [];
 }
