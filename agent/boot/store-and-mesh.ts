@@ -33,6 +33,8 @@ import { answeringProbes } from './answer-probes.ts';
 import { withRebuildStatus } from './rebuild-status.ts';
 import { ArrivalWatch } from './arrival-watch.ts';
 import { watchForPoison } from './poison.ts';
+import { leaveTrialIfTooNew } from '../hosts/upgrades/trial.ts';
+import { createSigner } from '../../src/ledger/signing.ts';
 
 export type StoreAndMesh = {
   readonly store: Store;
@@ -111,6 +113,7 @@ export async function openStoreAndMesh(
   }
   confirmSeed(dir.path, seed, ledger);
   const past = await readPast(store);
+  leaveTrialIfTooNew(dir.path, ledger.fold.view, { self: createSigner(seed).peer, formats: past.formats });
   // The host may still hold one from before the restart.
   own.setFloating([...ledger.fold.view.addresses.keys()]);
   const isFresh = isEmpty(ledger);

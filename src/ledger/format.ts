@@ -1,5 +1,7 @@
 /** The version of the data that this agent writes: see `docs/internals/formats.md`. */
 export const FORMAT = 24;
+/** The first release of that format. */
+export const FIRST_RELEASE = '0.25.0';
 /** This agent works beside agents back to this format. */
 export const OLDEST_FORMAT = 23;
 /** The last release of that format. */

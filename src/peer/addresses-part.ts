@@ -22,6 +22,7 @@ import { addressRecords, type KnownAddress, withAnnounced, withWorked } from './
 import { pushMembers } from './membership-part.ts';
 import { isUsable, routerPortOf } from './routes/reach.ts';
 import { withEntry, withoutEntry, type Work } from './work.ts';
+import { noteFormat } from './floor-part.ts';
 
 /** The minimum interval between updates of a working address's date, since each update is a disk write. */
 const DATE_EVERY_MS = 3_600_000;
@@ -35,10 +36,7 @@ export function noteAnnounced(work: Work, { peer, addrs, format }: PeerFacts): v
     work.state.routerPorts = { ...work.state.routerPorts, [peer]: port };
     work.state.saveDatesAt = work.now.mono;
   }
-  if (work.state.formats[peer] !== format) {
-    work.state.formats = { ...work.state.formats, [peer]: format };
-    work.state.saveDatesAt ??= work.now.mono + DATES_WAIT_MS;
-  }
+  noteFormat(work, peer, format);
   const known = work.state.addresses.get(peer) ?? [];
   const announced = addrs.mesh.filter((addr) => isUsable(work.state, peer, placeOfMultiaddr(addr)?.host));
   remember(work, peer, withAnnounced(known, announced));

@@ -99,6 +99,8 @@ export function restorePeer(
     unsent: null,
     addresses: boot.addresses,
     formats: boot.formats ?? {},
+    unlinked: new Map(),
+    formatAt: null,
     routerPorts: boot.routerPorts ?? {},
     saveDatesAt: null,
     linkEnds: new Map(),

@@ -175,6 +175,10 @@ export type PeerState = {
   readonly addresses: AddressBook;
   /** The format that each peer announced last. Stored with the addresses, so that a host that is off still counts. */
   readonly formats: Readonly<Record<PeerId, number>>;
+  /** The members below the floor that the mesh has a link to, and when to ask for their format, in mono ms. */
+  readonly unlinked: ReadonlyMap<PeerId, number>;
+  /** When to raise the cluster's format, in mono ms. Null if it is current, or a member lacks it. */
+  readonly formatAt: number | null;
   /** See `routerPortOf`. Stored with `formats`. */
   readonly routerPorts: Readonly<Record<PeerId, number>>;
   /** When to store new formats and the address book's new dates, in mono ms. Null if there are none. */

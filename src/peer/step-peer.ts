@@ -34,15 +34,7 @@ import { onProbed, onStartDelayed, tendHealth } from './dynos/health-part.ts';
 import { expireUnsent, onUnsent } from './unsent-part.ts';
 import { answerVector, askForMissing, ingest, syncDigest, syncIfDue } from './ledger-part.ts';
 import { onMissed } from './boot-part.ts';
-import {
-  detect,
-  followMembers,
-  isMember,
-  isOut,
-  onConnected,
-  onDisconnected,
-  onRouterAnswer,
-} from './membership-part.ts';
+import { detect, followMembers, isMember, isOut, onRouterAnswer } from './membership-part.ts';
 import type { GossipMessage, PeerMessage } from './messages.ts';
 import { parseGossip, parsePeerMessage, type ParsedMessage } from './parsing/parse-message.ts';
 import type { PeerId } from '../ids.ts';
@@ -59,6 +51,15 @@ import { followBacklog } from './dynos/outdated-part.ts';
 import { onOneOffMounts } from './leases/guards-part.ts';
 import { nearnessWake, noteLink, tendNearness } from './nearness-part.ts';
 import { onPledgeMessage, onStance } from './leases/pledges-part.ts';
+import {
+  askUnlinked,
+  isBelowFloor,
+  mayHear,
+  onLinkDown,
+  onLinkUp,
+  withoutUnlinkedSends,
+} from './floor-part.ts';
+import { raiseFormatIfDue } from './format-part.ts';
 
 /** Applies one event. Returns the next state and the effects that the shell must perform, in order. */
 export function stepPeer(state: PeerState, event: PeerEvent, now: Now): Step<PeerState, PeerEffect> {
@@ -66,7 +67,7 @@ export function stepPeer(state: PeerState, event: PeerEvent, now: Now): Step<Pee
   noteStall(work);
   take(work, event);
   settle(work);
-  return { state: work.state, effects: work.effects };
+  return { state: work.state, effects: withoutUnlinkedSends(work) };
 }
 
 function take(work: Work, event: PeerEvent): void {
@@ -78,22 +79,23 @@ function take(work: Work, event: PeerEvent): void {
       state.firstLinkAt ??= work.now.mono;
       noteLinkEnd(work, event.peer, event.end ?? null);
       noteLink(work, event.peer, event.end ?? null);
-      onConnected(work, event.peer);
+      onLinkUp(work, event.peer);
       break;
     case 'disconnected':
-      onDisconnected(work, event.peer);
+      onLinkDown(work, event.peer);
       break;
     case 'relayed':
       state.relayed = event.links;
       break;
     case 'message':
       // Ignore frames that were still in flight when their sender was removed.
-      if (isMember(work, event.from)) {
+      if (isMember(work, event.from) && mayHear(work, event.from, event.message)) {
         hear(work, event.from, parsePeerMessage(event.message), onMessage);
       }
       break;
     case 'gossip':
-      if (isMember(work, event.from)) hear(work, event.from, parseGossip(event.message), onGossip);
+      if (isMember(work, event.from) && !isBelowFloor(state, event.from))
+        hear(work, event.from, parseGossip(event.message), onGossip);
       break;
     case 'unsent':
       onUnsent(work, event.fact);
@@ -284,6 +286,7 @@ function settle(work: Work): void {
   if (!isOut(state) && !isReplaying(work)) {
     decideMerge(work);
     moveReleases(work);
+    raiseFormatIfDue(work);
   } else {
     state.mergeAt = null;
     state.releaseAt = null;
@@ -305,6 +308,7 @@ function settle(work: Work): void {
   followRestore(work);
   shareDuties(work);
   syncIfDue(work);
+  askUnlinked(work);
   saveDatesIfDue(work);
   expireUnsent(work);
   tendFloating(work);

@@ -15,6 +15,7 @@ import { meshAt, SimPeer } from './sim-peer.ts';
 import { Trace } from './trace.ts';
 import { Watch } from './watch.ts';
 import { Workload } from './workload.ts';
+import { FORMAT } from '../../src/ledger/format.ts';
 
 export type SimOptions = {
   readonly seed: number;
@@ -107,13 +108,13 @@ export class Sim {
   }
 
   /** The first host creates the cluster and admits the others, which start with a copy of its ledger. */
-  found(): void {
+  found(format: number = FORMAT): void {
     const [first, ...others] = this.peers;
     if (first === undefined) return;
     for (const peer of this.peers) this.network.add(peer);
     first.start();
     const founding = { name: 'sim', peer: first.peer, caCert: '', caKey: new Uint8Array(), key: 'k' };
-    this.#write(first, { type: 'cluster.found', ...founding });
+    this.#write(first, { type: 'cluster.found', ...founding, format });
     // If the run includes the `join` fault, reserve the last host for it.
     const isOpen = this.faults.kinds.includes('join') && others.length > 1;
     const admitted = isOpen ? others.slice(0, -1) : others;

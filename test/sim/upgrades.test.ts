@@ -20,7 +20,6 @@ function seenBy(stage: LedgerStage, host: StageHost): readonly UpgradeHost[] {
   return stage.hosts.map((each) => ({
     peer: each.peer.id,
     verdict: reached.includes(each) ? 'alive' : 'down',
-    format: 4,
   }));
 }
 

@@ -23,6 +23,7 @@ import { route } from '../router.ts';
 import { bundleSignedPackages } from '../../lib/signed-package.ts';
 import { tokenOf } from '../auth.ts';
 import { openSteps } from './upgrade-steps.ts';
+import { mustKeepFormat } from '../../../src/ledger/upgrades/must-keep-format.ts';
 
 export const upgradeRoutes = [
   route(upgradeEndpoints.info, show),
@@ -196,6 +197,7 @@ async function retry(request: ApiRequest): Promise<Reply<UpgradeResource>> {
 }
 
 async function setTarget(request: ApiRequest, target: UpgradeTarget | null): Promise<UpgradeResource> {
+  if (target !== null) mustKeepFormat(request.view(), target);
   await request.command({ type: 'upgrade.set', target });
   return resource(request);
 }

@@ -17,9 +17,14 @@ import type { Notebook } from './notebook.ts';
 import { ORDER_BYTES_MAX, pack, REPORT_BYTES_MAX, unpack } from './packing.ts';
 import { rateLimit } from './rate-limits.ts';
 import { answering, askOver } from './requests.ts';
-import { OFFICE_BACKUP_PART } from '../../../src/api/sites/office-backup.ts';
 import { restoreOrdered } from '../../../src/data/backup-sites/office-schedule.ts';
+import { isFarBehind } from '../../../src/sites/link/is-far-behind.ts';
+import { BASE_PART } from '../../../src/api/sites/base-part.ts';
+import { APPS_PART } from '../../../src/sites/apps/apps-part.ts';
+import { STACK_PART } from '../../../src/sites/stacks/stack-part.ts';
 
+/** A site that is far behind takes a missing part for no news. Its upgrade, backups and logs go on. */
+const WITHHELD_PARTS: ReadonlySet<string> = new Set([APPS_PART.name, STACK_PART.name]);
 const LOOK_MS = 3_000;
 const REST_MS_MIN = 100;
 /** After each round, rest this many times as long as it took. */
@@ -179,10 +184,12 @@ export class OfficeEnd {
 
   async #sendOrder(visitor: Visitor, link: Link, logs: AuthorLogs): Promise<void> {
     const { held = null, connection } = visitor;
-    // An older agent would ignore the backup, and open empty.
-    if (held === null && restoreOrdered(link) === 'must' && !canRestore(visitor)) return;
-    const makers = this.#parts.siteLinks.orderMakers.filter(({ part }) =>
-      part.purposes.includes(link.purpose),
+    const { siteLinks } = this.#parts;
+    // Only the report shows whether the site is new enough to load its backup. Otherwise it would open empty.
+    if (held === null && restoreOrdered(link) === 'must' && visitor.report === null) return;
+    const isBehind = isFarBehind(siteLinks.reportOf(link.id, BASE_PART));
+    const makers = siteLinks.orderMakers.filter(
+      ({ part }) => part.purposes.includes(link.purpose) && !(isBehind && WITHHELD_PARTS.has(part.name)),
     );
     const json = JSON.stringify(Object.fromEntries(makers.map(({ part, make }) => [part.name, make(link)])));
     const hash = digest(json);
@@ -205,8 +212,4 @@ export class OfficeEnd {
     if (taken?.hash !== hash || taken.number !== plan.stamp.number)
       throw new PlatformError('conflict', 'The site has kept another order');
   }
-}
-
-function canRestore({ report }: Visitor): boolean {
-  return report !== null && OFFICE_BACKUP_PART.name in unpack(report, REPORT_BYTES_MAX);
 }

@@ -132,7 +132,7 @@ export class TwinWatch {
   }
 }
 
-/** An older agent refuses the question, which shows that it runs. */
+/** A site that is far behind refuses the question, which shows that it runs. */
 function speakersOn({ connection, speaker }: Session): Promise<readonly Speaker[]> {
   return askOver(connection, SPEAKERS, null, ASK_MS).catch((error: unknown) =>
     speaker !== undefined && error instanceof PlatformError && error.code === 'forbidden' ? [speaker] : [],

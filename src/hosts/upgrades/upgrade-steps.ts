@@ -11,9 +11,11 @@ import type { Difference, StepSight, UpgradeStep } from './step-types.ts';
 import { POLICY_STEPS } from './policy-steps.ts';
 import { PORT_STEPS } from './port-steps.ts';
 import { upgradeResource } from '../../api/hosts/upgrade.ts';
+import { FORMAT_STEPS } from './format-steps.ts';
 
 /** In the order in which Kith applies them: ports, database servers, the policy, and then the manual steps. */
 export const UPGRADE_STEPS = {
+  ...FORMAT_STEPS,
   ...PORT_STEPS,
   ...SERVER_STEPS,
   ...POLICY_STEPS,

@@ -17,6 +17,8 @@ import { checkOwnFacts } from '../restore-part.ts';
 import { planForNews } from '../dynos/routine-news.ts';
 import { forgetMended, noteTakeover } from '../twins-part.ts';
 import { type Work } from '../work.ts';
+import { noteFormat } from '../floor-part.ts';
+import { OLDEST_FORMAT } from '../../ledger/format.ts';
 
 /** Simulated peers that apply one delta to one record share the result. */
 const applied = rememberedPair<PeerFacts, FactsDelta, PeerFacts>(applyDelta);
@@ -39,6 +41,8 @@ function takeWhole(work: Work, facts: PeerFacts): void {
   const { peer } = facts;
   if (peer === state.self) outdoForgotten(work, facts);
   if (peer === state.self || !isMember(work, peer)) return;
+  // A member of the previous release may pass on such facts.
+  if (facts.format < OLDEST_FORMAT) return noteFormat(work, peer, facts.format);
   keep(work, sharingWith(state.facts.get(peer), facts));
 }
 

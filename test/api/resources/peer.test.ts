@@ -13,6 +13,7 @@ import { app, APP_ID } from './builders.ts';
 import { doctorResource } from '../../../src/monitoring/problems/doctor.ts';
 import type { OwnSight } from '../../../src/monitoring/problems/sight.ts';
 import { sightOf } from '../../monitoring/problems/sights.ts';
+import { FORMAT } from '../../../src/ledger/format.ts';
 
 const ids = ['12D3KooWaaaaaa1', '12D3KooWbbbbbb2', '12D3KooWcccccc3'] as PeerId[];
 const [self, other, gone] = ids as [PeerId, PeerId, PeerId];
@@ -24,6 +25,7 @@ function member(peer: PeerId, name: string, state: Member['state'] = 'member'): 
 const view: View = {
   cluster: null,
   clusterName: 'home',
+  format: FORMAT,
   ca: null,
   members: new Map([member(self, 'attic'), member(other, 'cellar'), member(gone, 'shed', 'removed')]),
   invites: new Map(),

@@ -6,6 +6,7 @@ import type { Release } from '../../../src/ledger/releases/release-types.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { wantedSlots } from '../../../src/dynos/placement/wanted.ts';
 import { bareApp } from '../../helpers/bare-app.ts';
+import { FORMAT } from '../../../src/ledger/format.ts';
 
 const release: Release = {
   id: 'releaseaaaaaaaaaaaaaaaaaaaa' as ReleaseId,
@@ -57,6 +58,7 @@ function view(...apps: readonly App[]): View {
   return {
     cluster: null,
     clusterName: '',
+    format: FORMAT,
     ca: null,
     members: new Map(),
     invites: new Map(),

@@ -22,6 +22,7 @@ import { volumesAt } from '../../../ledger/volumes/volumes-at.ts';
 import { stillOnText } from '../../../data/backups/takeover-evidence.ts';
 import { diskLevels, type DiskLevel } from '../../../lib/limits/disk-filling.ts';
 import type { Crowded } from '../kinds/disk-uses.ts';
+import { OLDEST_FORMAT } from '../../../ledger/format.ts';
 
 /**
  * Tolerated clock skew. Invites, tokens and certificates depend on the time, and a clock that is more than a minute
@@ -120,6 +121,9 @@ export function* hostProblems(view: View, statuses: readonly PeerStatus[]): Gene
   }
   yield* cutLinks(view, live);
   yield* oldVersions(view, live);
+  for (const { remembered } of statuses)
+    if (remembered !== undefined && remembered.format < OLDEST_FORMAT)
+      yield problem('version_old', { host: remembered.name, runs: null });
 }
 
 /** What the hosts' self-checks show. */

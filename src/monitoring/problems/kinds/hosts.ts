@@ -183,11 +183,17 @@ export const HOST_KINDS = {
   version_old: {
     subject: 'host',
     severity: 'warning',
-    describe: ({ host, runs }: Given<'host' | 'runs'>) => ({
-      what: `"${host}" runs ${runs}`,
-      hint: 'See `kith upgrade:status`. Until all hosts have upgraded, new features and protections wait',
-      remedy: { type: 'upgrade' },
-    }),
+    describe: ({ host, runs }: Given<'host', { runs: string | null }>) =>
+      runs === null
+        ? {
+            what: `"${host}" last ran a Kith that is too old to work beside this one, so it counts as down`,
+            hint: "Stop its agent, install this cluster's version there, and start it",
+          }
+        : {
+            what: `"${host}" runs ${runs}`,
+            hint: 'See `kith upgrade:status`. Until all hosts have upgraded, new features and protections wait',
+            remedy: { type: 'upgrade' },
+          },
   },
   upgrade_unfinished: {
     subject: 'cluster',
