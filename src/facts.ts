@@ -152,8 +152,8 @@ export type PeerFacts = {
   /** e.g. `process` and `bubblewrap: own files, processes and IPC; shared network`. */
   readonly runtime: string;
   readonly isolation: string;
-  /** Non-default stacks that the peer can build and run. Absent if its agent knows none. */
-  readonly stacks?: readonly string[];
+  /** Non-default stacks that the peer can build and run. */
+  readonly stacks: readonly string[];
   readonly docker?: DockerFact;
   /** The NVIDIA GPUs that containers can use. Absent if there are none. */
   readonly gpus?: number;
@@ -175,15 +175,12 @@ export type PeerFacts = {
     /** host:port of the router's mutual TLS listener for other peers. */
     readonly proxy: string;
   };
-  /**
-   * Addresses of this host for other peers to try, most likely first, combined with the ports in `addrs`. Agents
-   * without this field are reached at `addrs` only.
-   */
-  readonly hosts?: readonly string[];
+  /** Addresses of this host for other peers to try, most likely first, combined with the ports in `addrs`. */
+  readonly hosts: readonly string[];
   /** The router's peer port for each address in `hosts` where port forwarding makes it differ from `addrs.proxy`. */
   readonly forwarded?: Readonly<Record<string, number>>;
-  /** The ports of `View.webPorts` that the router listens on. Absent if the agent knows neither those nor local names. */
-  readonly webPorts?: readonly number[];
+  /** The ports of `View.webPorts` that the router listens on. */
+  readonly webPorts: readonly number[];
   /** Absent until the cluster has such ports. */
   readonly portTally?: PortTally;
   readonly capacity: { readonly memoryMiB: number; readonly cpus: number };
@@ -216,7 +213,7 @@ export type PeerFacts = {
   /** A few of the peers near this one. Absent unless it has a far link; see `src/hosts/nearness/places.ts`. */
   readonly near?: readonly PeerId[];
   /** Generated at each agent start. Two concurrent runs with the same peer id indicate a cloned data directory. */
-  readonly run?: string;
+  readonly run: string;
   /** Other runs with this peer id that were seen soon after this run started, and so are older. */
   readonly elders?: readonly string[];
   /** A recent failure to send; see `src/peer/unsent-part.ts`. */
@@ -263,7 +260,8 @@ export type DockerFact = {
 };
 
 /** A peer's advertised addresses: the facts that change when its host gets a new address. */
-export type Reach = Pick<PeerFacts, 'addrs' | 'hosts' | 'forwarded' | 'webPorts' | 'portTally'>;
+export type Reach = Pick<PeerFacts, 'addrs' | 'forwarded' | 'portTally'> &
+  Partial<Pick<PeerFacts, 'hosts' | 'webPorts'>>;
 
 /**
  * This peer's opinion of another's liveness. `gone` is a confirmed `down`: its ports refuse connections, or it

@@ -69,6 +69,9 @@ export const TURN_REQUEST_FIELDS = { command: { type: '' }, context: { user: '',
 /** In the message `result`. 0.24.0 drops a refusal without it, and waits for the turn until its time is up. */
 export const TURN_REFUSAL_FIELDS = { vector: {} } as const;
 
+/** In both first notes of a channel. Without it, 0.24.0 does not pace its bulk data, which then fills the link. */
+export const CHANNEL_FIELDS = { pongs: true } as const;
+
 /** In an app's autosleep. Without it, `ps:autosleep` of 0.24.0 throws. */
 export const AUTOSLEEP_FIELDS: { readonly older_peers: readonly never[] } = { older_peers: [] };
 

@@ -205,7 +205,7 @@ function isApiOfPeer(
     if (facts === null) return false;
     const api = URL.parse(`http://${facts.addrs.api}`);
     if (api === null || portOf(api) !== port) return false;
-    const hosts = [api.hostname.replace(/^\[|\]$/g, ''), ...(facts.hosts ?? [])];
+    const hosts = [api.hostname.replace(/^\[|\]$/g, ''), ...facts.hosts];
     return hosts.includes(address) || closedKind(address) === 'loopback';
   });
 }

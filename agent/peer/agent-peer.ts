@@ -116,7 +116,7 @@ export class AgentPeer implements LocalPeer {
   }
 
   get run(): string {
-    return this.#parts.loop.state.own.run ?? '';
+    return this.#parts.loop.state.own.run;
   }
 
   get hasUndoneOps(): boolean {

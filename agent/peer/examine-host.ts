@@ -19,7 +19,6 @@ type Check = () => Promise<Problem | readonly Problem[] | null>;
 export type HostParts = {
   readonly name: string;
   readonly runtime: Runtime;
-  /** Names the app of a formation dyno. */
 };
 
 /** Finds problems that can only be detected on the host itself. */

@@ -64,8 +64,8 @@ export function wishOn(link: Link, world: World): Wish {
 function hostsOn(link: Link, { peers, self }: World): readonly Host[] {
   const own = link.networks.map((network) => network.replace(/\/.*/, ''));
   const hosts = peers.flatMap(({ verdict, facts }): Host[] => {
-    if (facts?.webPorts === undefined || (verdict !== 'alive' && verdict !== 'restarting')) return [];
-    const told = (facts.hosts ?? []).filter((address) => isOn(link, address));
+    if (facts === null || (verdict !== 'alive' && verdict !== 'restarting')) return [];
+    const told = facts.hosts.filter((address) => isOn(link, address));
     // With `--advertise`, a host may tell no address of this network.
     const addresses = onePerFamily(told.length === 0 && facts.peer === self ? own : told);
     return addresses.length === 0 ? [] : [{ facts, addresses }];
@@ -73,7 +73,7 @@ function hostsOn(link: Link, { peers, self }: World): readonly Host[] {
   return hosts.sort(
     ({ facts: a }, { facts: b }) =>
       // On a host without the cluster's ports, another program may answer there.
-      (b.webPorts?.length ?? 0) - (a.webPorts?.length ?? 0) ||
+      b.webPorts.length - a.webPorts.length ||
       Number(a.draining) - Number(b.draining) ||
       (a.peer < b.peer ? -1 : 1),
   );

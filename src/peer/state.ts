@@ -40,7 +40,8 @@ export type PeerIdentity = {
   /** The simulator announces other formats than this agent's. */
   readonly format?: number;
   /** A unique id for this run of the agent. */
-  readonly run?: string;
+  readonly run: string;
+  readonly stacks?: readonly string[];
   /** See `Runtime.takesDefaultStack`. */
   readonly takesDefaultStack?: boolean;
 } & Reach &
@@ -52,7 +53,6 @@ export type PeerIdentity = {
     | 'arch'
     | 'runtime'
     | 'isolation'
-    | 'stacks'
     | 'gpus'
     | 'closesPorts'
     | 'hasStrangers'

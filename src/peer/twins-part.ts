@@ -27,7 +27,7 @@ const ELDER_MS = 10_000;
 export function noteTakeover(work: Work, before: PeerFacts, facts: PeerFacts): void {
   const { state, now } = work;
   const { peer, run, incarnation } = facts;
-  if (run === undefined || before.run === undefined || run === before.run) return;
+  if (run === before.run) return;
   const known = state.takeovers.get(peer);
   const runs = known?.runs;
   const last = runs?.get(run);
@@ -67,9 +67,9 @@ export function forgetMended({ state }: Work, { peer, addrs }: PeerFacts): void 
 
 /** Whether this agent started later and must leave. If the order is unclear, both compare run ids and so agree. */
 function isYounger({ state }: Work, other: PeerFacts): boolean {
-  const isOtherElder = state.elders.includes(other.run ?? '');
-  const isSelfElder = other.elders?.includes(state.own.run ?? '') === true;
-  return isOtherElder === isSelfElder ? (state.own.run ?? '') < (other.run ?? '') : isOtherElder;
+  const isOtherElder = state.elders.includes(other.run);
+  const isSelfElder = other.elders?.includes(state.own.run) === true;
+  return isOtherElder === isSelfElder ? state.own.run < other.run : isOtherElder;
 }
 
 /** Leaves the cluster for good. Two agents that shared an identity or a volume would undo each other's work. */
@@ -78,6 +78,6 @@ function yieldTo(work: Work, end: TwinEnd): void {
   work.effects.push({ tag: 'persist', ops: [], records: { copyOf: end } });
 }
 
-function endOf({ run = '', name, addrs }: PeerFacts): TwinEnd {
+function endOf({ run, name, addrs }: PeerFacts): TwinEnd {
   return { run, name, api: addrs.api };
 }

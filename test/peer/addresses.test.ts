@@ -28,7 +28,7 @@ function pair(): [Bench, Bench] {
     [b, '10.0.0.2'],
   ] as const) {
     const { addrs, hosts } = moved(bench, 0, host);
-    bench.step({ tag: 'addresses', reach: { addrs, hosts: hosts ?? [] } });
+    bench.step({ tag: 'addresses', reach: { addrs, hosts } });
     bench.run(1_000);
   }
   meet(a, b);

@@ -40,6 +40,7 @@ export class Bench {
         isolation: 'none',
         labels: {},
         addrs,
+        hosts: [`127.0.0.${n}`],
         capacity: { memoryMiB: 8_192, cpus: 2 },
       },
       {

@@ -211,6 +211,7 @@ export class SimPeer implements Endpoint {
       signer: this.signer,
       cluster,
       incarnation,
+      run: `${this.name} ${run}`,
       name: this.name,
       version: '1',
       ...(this.format !== undefined && { format: this.format }),

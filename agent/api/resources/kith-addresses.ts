@@ -44,7 +44,7 @@ async function add(
 async function mustBeUsable(localPeer: LocalPeer, address: string): Promise<void> {
   const nameOf = (peer: PeerId): string => peerRef(localPeer.view(), peer).name;
   // A host that is off does not answer at its address, but will want it back.
-  const owner = localPeer.peers().find(({ facts }) => facts?.hosts?.includes(address) === true);
+  const owner = localPeer.peers().find(({ facts }) => facts?.hosts.includes(address) === true);
   if (owner !== undefined) {
     throw new PlatformError(
       'invalid_params',

@@ -10,6 +10,5 @@ export function apiVisitors({
   if (config.isApiPublic) return () => true;
   const origins = new Origins(config.home === null ? {} : { home: config.home }, []);
   return (address) =>
-    origins.isHome(address) ||
-    localPeer.peers().some(({ facts }) => facts?.hosts?.includes(address) === true);
+    origins.isHome(address) || localPeer.peers().some(({ facts }) => facts?.hosts.includes(address) === true);
 }

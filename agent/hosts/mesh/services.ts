@@ -7,12 +7,13 @@ import type { PeerId } from '../../../src/ids.ts';
 import { Channel } from './channel.ts';
 import { PROTOCOL, SETUP_MS, STREAMS_MAX } from './protocols.ts';
 import { LinkPace } from '../../../src/lib/limits/link-pace.ts';
+import { CHANNEL_FIELDS } from '../../../src/previous-release.ts';
 
 export type ServiceHandler = (channel: Duplex, from: PeerId) => unknown;
 
 /** The opener's first note names the service. The reply says whether the service exists, and data follows. */
-type Opening = { readonly service: string; readonly pongs?: boolean };
-type Answer = { readonly ok: boolean; readonly pongs?: boolean };
+type Opening = { readonly service: string };
+type Answer = { readonly ok: boolean };
 
 /** Byte streams to named services of other peers. */
 export class Services {
@@ -61,12 +62,12 @@ export class Services {
           return;
         }
         within.removeEventListener('abort', onAbort);
-        if (answer.pongs === true) channel.linkPace = this.#paceOf(connection);
+        channel.linkPace = this.#paceOf(connection);
         resolve(channel);
       });
       channel.once('close', onClose);
       within.addEventListener('abort', onAbort, { once: true });
-      const opening: Opening = { service, pongs: true };
+      const opening: Opening = { service, ...CHANNEL_FIELDS };
       channel.note(cbor.encode(opening));
     });
   }
@@ -77,9 +78,8 @@ export class Services {
     const deadline = setTimeout(() => channel.destroy(), SETUP_MS).unref();
     const channel = new Channel(stream, (note) => {
       clearTimeout(deadline);
-      const opening: unknown = cbor.decode(note);
-      if (isOpening(opening) && opening.pongs === true) channel.linkPace = this.#paceOf(connection);
-      this.#onOpening(channel, opening, from);
+      channel.linkPace = this.#paceOf(connection);
+      this.#onOpening(channel, cbor.decode(note), from);
     });
     channel.once('close', () => clearTimeout(deadline));
   }
@@ -92,7 +92,7 @@ export class Services {
 
   #onOpening(channel: Channel, opening: unknown, from: PeerId): void {
     const handler = isOpening(opening) ? this.#handlers.get(opening.service) : undefined;
-    const answer: Answer = { ok: handler !== undefined, pongs: true };
+    const answer: Answer = { ok: handler !== undefined, ...CHANNEL_FIELDS };
     channel.note(cbor.encode(answer));
     if (handler === undefined) {
       channel.end();

@@ -29,7 +29,7 @@ export async function describeRun(parts: SelfTestParts): Promise<Omit<SelfTestRe
 }
 
 /** A host with ports 80 and 443 needs no other port for apps. */
-export function userPorts({ addrs, webPorts = [] }: PeerFacts): SelfTestResource['ports'] {
+export function userPorts({ addrs, webPorts }: PeerFacts): SelfTestResource['ports'] {
   const portOf = (address: string): number => parsePlace(address)?.port ?? 0;
   return { api: portOf(addrs.api), apps: webPorts.length > 0 ? webPorts : [portOf(addrs.http)] };
 }

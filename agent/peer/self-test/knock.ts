@@ -99,7 +99,7 @@ export async function knockAt(parts: SelfTestParts, peer: PeerId, { at }: KnockR
   const facts = state.facts.get(peer);
   if (facts === undefined)
     throw new PlatformError('unavailable', 'The host does not know your addresses yet');
-  if (at === 'name') return { name: await listenFor(linksOf(parts), facts.hosts ?? []) };
+  if (at === 'name') return { name: await listenFor(linksOf(parts), facts.hosts) };
   const [{ host, port: router }] = routerPlaces(state, facts);
   const meshes = facts.addrs.mesh.flatMap((addr) => placeOfMultiaddr(addr) ?? []);
   const mesh = meshes.find((place) => place.host === host) ?? meshes[0];

@@ -74,9 +74,7 @@ export class SiteEnd {
     const { localPeer } = this.#parts;
     return (await localPeer.catchUp(signal))
       .flatMap(({ peer, verdict, facts }) =>
-        verdict === 'alive' && facts?.run !== undefined
-          ? speakerOf(localPeer.view().cluster, peer, facts.run)
-          : [],
+        verdict === 'alive' && facts !== null ? speakerOf(localPeer.view().cluster, peer, facts.run) : [],
       )
       .slice(0, SPEAKERS_MAX);
   }

@@ -156,7 +156,7 @@ function peerResource(
       api: facts?.addrs.api ?? null,
       http: facts?.addrs.http ?? null,
     },
-    ...(facts?.webPorts === undefined ? {} : { web_ports: facts.webPorts }),
+    ...(facts === null ? {} : { web_ports: facts.webPorts }),
     load: current?.load ?? null,
     cpus: facts?.capacity.cpus ?? null,
     memory_mib: facts?.capacity.memoryMiB ?? null,

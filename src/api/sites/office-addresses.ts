@@ -17,8 +17,8 @@ export function officeAddresses(view: View, statuses: readonly PeerStatus[]): re
     .flatMap(({ facts }) => {
       const api = parsePlace(facts?.addrs.api ?? '');
       if (facts === null || api === null) return [];
-      const ports = [api.port, ...(facts.webPorts ?? []).filter((port) => port === view.webPorts?.https)];
-      const hosts = [...new Set([api.host, ...(facts.hosts ?? [])])];
+      const ports = [api.port, ...facts.webPorts.filter((port) => port === view.webPorts?.https)];
+      const hosts = [...new Set([api.host, ...facts.hosts])];
       return hosts
         .flatMap((host) => ports.map((port) => ({ host, port })))
         .map((place, rank) => ({ place, rank }));

@@ -69,7 +69,7 @@ export function watchHosts(
       });
       continue;
     }
-    const run = facts.run ?? String(facts.incarnation);
+    const { run } = facts;
     present.set(peer, run);
     // This agent cannot know how long a host was away that it did not see leave. That host reports it.
     if (was?.run == null || !was.isConfirmed) continue;

@@ -4,7 +4,7 @@ import type { PeerIdentity } from '../state.ts';
 
 /** A peer's initial facts, with no dynos, blobs or measurements. */
 export function firstFacts(identity: PeerIdentity): PeerFacts {
-  const { name, version, arch, runtime, isolation, stacks, labels, capacity, run } = identity;
+  const { name, version, arch, runtime, isolation, stacks = [], labels, capacity, run } = identity;
   return {
     name,
     version,
@@ -12,7 +12,7 @@ export function firstFacts(identity: PeerIdentity): PeerFacts {
     arch,
     runtime,
     isolation,
-    ...(stacks === undefined ? {} : { stacks }),
+    stacks,
     ...(identity.oldInstallation === undefined ? {} : { oldInstallation: identity.oldInstallation }),
     ...(identity.hasStrangers && { hasStrangers: true }),
     ...(identity.gpus === undefined ? {} : { gpus: identity.gpus }),
@@ -21,7 +21,7 @@ export function firstFacts(identity: PeerIdentity): PeerFacts {
     labels,
     ...reachOf(identity),
     capacity,
-    ...(run === undefined ? {} : { run }),
+    run,
     sleep: {},
     peer: identity.signer.peer,
     incarnation: identity.incarnation,
@@ -36,12 +36,18 @@ export function firstFacts(identity: PeerIdentity): PeerFacts {
   };
 }
 
-function reachOf({ addrs, hosts, forwarded, webPorts, portTally }: Reach): Reach {
+function reachOf({
+  addrs,
+  hosts = [],
+  forwarded,
+  webPorts = [],
+  portTally,
+}: Reach): Pick<PeerFacts, keyof Reach> {
   return {
     addrs,
-    ...(hosts === undefined ? {} : { hosts }),
+    hosts,
     ...(forwarded === undefined ? {} : { forwarded }),
-    ...(webPorts === undefined ? {} : { webPorts }),
+    webPorts,
     ...(portTally === undefined ? {} : { portTally }),
   };
 }

@@ -162,7 +162,7 @@ const facts = z.object({
   arch: z.string().max(32),
   runtime: z.string().max(64),
   isolation: z.string().max(512),
-  stacks: z.array(z.string().max(64)).max(32).exactOptional(),
+  stacks: z.array(z.string().max(64)).max(32),
   docker: z
     .looseObject({
       state: z.string().max(64),
@@ -193,9 +193,9 @@ const facts = z.object({
     http: hostPort,
     proxy: hostPort,
   }),
-  hosts: z.array(z.string().max(300)).max(32).exactOptional(),
+  hosts: z.array(z.string().max(300)).max(32),
   forwarded: z.record(z.string().max(300), z.number().int().min(1).max(65_535)).exactOptional(),
-  webPorts: z.array(z.number().int().min(1).max(65_535)).max(32).exactOptional(),
+  webPorts: z.array(z.number().int().min(1).max(65_535)).max(32),
   capacity: z.object({ memoryMiB: z.number(), cpus: z.number() }),
   disk: disk.exactOptional(),
   memoryUsedMiB: z.number().exactOptional(),
@@ -212,7 +212,7 @@ const facts = z.object({
   electorate: z.string().max(64).exactOptional(),
   relayed: z.record(z.string().max(128), z.string().max(128)).exactOptional(),
   near: z.array(z.string().max(128)).max(32).exactOptional(),
-  run: z.string().max(64).exactOptional(),
+  run: z.string().max(64),
   elders: z.array(z.string().max(64)).max(32).exactOptional(),
   unsent: z
     .object({

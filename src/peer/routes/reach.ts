@@ -8,7 +8,7 @@ import type { PeerState } from '../state.ts';
 export function routerPlaces(state: PeerState, facts: PeerFacts): readonly [Place, ...Place[]] {
   const main = parsePlace(facts.addrs.proxy)?.host ?? '';
   const end = state.linkEnds.get(facts.peer);
-  const told = (facts.hosts ?? []).filter((host) => isUsable(state, facts.peer, host));
+  const told = facts.hosts.filter((host) => isUsable(state, facts.peer, host));
   const isProven = end !== undefined && (end.port !== null || told.includes(end.host));
   // An inbound link may come from an address that accepts no connections, such as a NAT or an IPv6 privacy address.
   const hosts = end === undefined ? told : isProven ? [end.host, ...told] : [...told, end.host];

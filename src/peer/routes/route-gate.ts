@@ -25,6 +25,6 @@ export function gateFields(state: PeerState, hostDomain: string | null): GateFie
 
 /** Peers may share an address, on one machine or behind one NAT. Dynos here never arrive from this host's own. */
 function dynoHostsOf({ facts, own }: PeerState): readonly string[] {
-  const hosts = [...facts.values()].flatMap((each) => (each.runtime === 'docker' ? (each.hosts ?? []) : []));
-  return [...new Set(hosts)].filter((host) => own.hosts?.includes(host) !== true);
+  const hosts = [...facts.values()].flatMap((each) => (each.runtime === 'docker' ? each.hosts : []));
+  return [...new Set(hosts)].filter((host) => !own.hosts.includes(host));
 }

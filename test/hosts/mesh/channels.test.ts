@@ -9,7 +9,6 @@ import { eventually } from '../../helpers/eventually.ts';
 import { LINKED_MS, startChildPeer, startPair, startPeer, memberOf } from './peers.ts';
 import { setPaced } from '../../../agent/lib/peer-service/set-paced.ts';
 import { LinkPace } from '../../../src/lib/limits/link-pace.ts';
-import { Channel } from '../../../agent/hosts/mesh/channel.ts';
 
 const MIB = 1024 * 1024;
 
@@ -206,23 +205,4 @@ test('paced channels share a window, which a stalled or destroyed one does not u
   expect(new Set(sums)).toEqual(new Set([createHash('sha256').update(data).digest('hex')]));
   expect(new Set(sent.mock.contexts).size).toBe(2);
   await eventually(() => returned.mock.calls.length === sent.mock.calls.length);
-});
-
-test('sends no ping to an agent that has not offered to answer it', async () => {
-  await using pair = await startPair();
-  const note = Reflect.get(Channel.prototype, 'note');
-  using _ = vi.spyOn(Channel.prototype, 'note').mockImplementation(function (this: Channel, payload) {
-    const { pongs: _pongs, ...older } = cbor.decode<Record<string, unknown>>(payload);
-    note.call(this, cbor.encode(older));
-  });
-  using sent = vi.spyOn(LinkPace.prototype, 'send');
-  pair.high.serve('echo', (channel) => {
-    setPaced(channel, true);
-    channel.pipe(channel);
-  });
-  const channel = await open(pair.low, pair.high, 'echo');
-  setPaced(channel, true);
-  const data = Buffer.alloc(2 * MIB);
-  expect(await digest(channel.end(data))).toBe(createHash('sha256').update(data).digest('hex'));
-  expect(sent).not.toHaveBeenCalled();
 });
