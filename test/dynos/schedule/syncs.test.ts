@@ -32,7 +32,7 @@ async function openScheduler(disk: WatchedDisk) {
   const peers = [mesh, other].map(({ self }) => ({
     peer: self,
     verdict: 'alive',
-    facts: { format: Infinity },
+    facts: {},
   }));
   const world = {
     self: mesh.self,
@@ -60,7 +60,14 @@ async function openScheduler(disk: WatchedDisk) {
   const ask: JobsEvent = {
     tag: 'message',
     from: other.self,
-    message: { t: 'record', wall: NOON, wantsReply: true, job: job.id, record: { ballot, runs: [] } },
+    message: {
+      t: 'record',
+      reaches: [],
+      wall: NOON,
+      wantsReply: true,
+      job: job.id,
+      record: { ballot, runs: [] },
+    },
   };
   const after = (...events: JobsEvent[]) =>
     disk.steps(() => {
