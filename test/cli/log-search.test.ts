@@ -8,7 +8,6 @@ import { logRetentionMs } from '../../src/ledger/log-retention/retention.ts';
 import { startApi, type Harness } from '../api/harness.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { fakeWorld, runKith } from './run-kith.ts';
-import { StubApi } from './stub-api.ts';
 
 async function blogOf(api: Harness) {
   const app = await api.deployedApp('blog');
@@ -75,14 +74,6 @@ test.each([0, 2_000])('a tail continues a search exactly, with %i lines between 
   });
   say(['hit last']);
   await running;
-});
-
-test('tells an older agent from an unknown app', async () => {
-  await using stub = await StubApi.start();
-  const search = () => runKith(['logs', '--since', '1h', '-a', 'blog'], { env: { KITH_HOST: stub.host } });
-  expect((await search()).stderr).not.toContain('too old');
-  stub.on('GET /apps/blog', {});
-  expect((await search()).stderr).toContain('too old to search logs');
 });
 
 test('says so if a process has no recent lines, and the search for earlier ones fails', async () => {

@@ -6,7 +6,7 @@ import {
 } from '../../../src/api/monitoring/log-search.ts';
 import type { Client } from '../api/client.ts';
 import { streamLog } from '../dynos/run/log-stream.ts';
-import { ApiError, CliError } from '../line/cli-error.ts';
+import { ApiError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { printLog } from '../print/print-log.ts';
 import { liveGrep } from './live-grep.ts';
@@ -111,19 +111,9 @@ export class LogSearch {
   async *#pages(api: Client, params: LogSearchParams, count: number): AsyncGenerator<LogSearchResource> {
     const app = encodeURIComponent(await this.#context.app());
     const get = (query: Query): Promise<LogSearchResource> => api.get(`/kith/apps/${app}/logs${query}`);
-    try {
-      for await (const page of logPages(get, params, count)) {
-        for (const warning of page.warnings) this.#warnings.add(warning);
-        yield page;
-      }
-    } catch (error) {
-      if (!(error instanceof ApiError) || error.status !== 404) throw error;
-      // This fails if it was the app that the agent did not know.
-      await api.get(`/apps/${app}`);
-      throw new CliError('This agent is too old to search logs, and keeps only the last 1,500 lines', {
-        hint: `Read them with \`kith logs -n 1500 -a ${app}\`, and see \`kith help upgrade\``,
-        exit: error.exit,
-      });
+    for await (const page of logPages(get, params, count)) {
+      for (const warning of page.warnings) this.#warnings.add(warning);
+      yield page;
     }
   }
 

@@ -60,10 +60,6 @@ export function compresses({ routing }: App): boolean {
   return routing.get('compression') !== 'off';
 }
 
-export function isHeaderRule(key: string): boolean {
-  return key === 'remove-headers' || key.startsWith('header:');
-}
-
 /** Whether the rules admit only certain visitors. An app with `deny` alone is still public. */
 export function isGuarded(rules: Rules): boolean {
   if (rules.size === 0) return false;

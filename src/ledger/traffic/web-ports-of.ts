@@ -5,11 +5,6 @@ type Rules = ReadonlyMap<string, string>;
 /** Each is a name in the app's certificate and in multicast DNS. */
 export const OTHER_PORTS_MAX = 20;
 
-/** Whether only agents of format 10 apply the rule. */
-export function isPortRule(key: string): boolean {
-  return /^(?:protocol$|https-port$|port:|allow:)/.test(key);
-}
-
 /** Null if the app's web dynos have one port, which speaks plain HTTP. */
 export function webPortsOf(rules: Rules): DynoPorts | null {
   if (rules.size === 0) return null;

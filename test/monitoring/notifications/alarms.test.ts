@@ -159,14 +159,11 @@ test('hides the secrets in URLs, and keeps the hint after a long cause', () => {
   expect(sent?.text).not.toContain('hunter2');
 });
 
-test("keeps an alarm open through its host's upgrade, and through a change of wording", () => {
+test('keeps an alarm open through a change of wording', () => {
   const pass = channelOverTime();
   const host = 'ash' as PeerId;
   const today = { ...problem('store_damaged', { host }), host };
-  expect(
-    pass(3, [reported('store_damaged', 'The ledger on the disk of "ash" has lost changes', { host })]),
-  ).toHaveLength(1);
-  expect(pass(60, [today])).toEqual([]);
+  expect(pass(3, [today])).toHaveLength(1);
   expect(pass(60, [{ ...today, what: 'Other "words"', message: 'Other "words"' }])).toEqual([]);
   expect(pass(1, [])).toMatchObject([{ event: 'host.healthy' }]);
 });

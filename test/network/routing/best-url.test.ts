@@ -29,7 +29,7 @@ function urlOf(fields: object, sight: Partial<UrlSight> = {}, changes: Partial<V
   const view: View = {
     ...emptyFold().view,
     webPorts: STANDARD_PORTS,
-    safeguards: new Set(['local-names'] as const),
+    settings: new Set(['local-names'] as const),
     domains: new Map(app.domains.keys().map((name) => [name, app.id])),
     ...changes,
   };
@@ -40,7 +40,7 @@ function urlOf(fields: object, sight: Partial<UrlSight> = {}, changes: Partial<V
 test("behind a tunnel, only a private app's address has the host's own port", () => {
   const webPorts = { listening: [80, 443], failed: [] };
   const router = { httpPort: 8001, httpsPort: null, webPorts, isTunnelled: true };
-  expect(urlOf({}, { router }, { safeguards: new Set() })).toBe('http://blog.localhost:8001/');
+  expect(urlOf({}, { router }, { settings: new Set() })).toBe('http://blog.localhost:8001/');
   expect(urlOf(domains('www.example.com'), { router })).toBe('http://www.example.com/');
 });
 
@@ -69,7 +69,7 @@ test('only a custom domain with a certificate outranks the shared domain', () =>
 });
 
 test('uses no name that the cluster does not serve for the app', () => {
-  expect(urlOf(domains('a.test'), {}, { safeguards: new Set(), domains: new Map() })).toBe(
+  expect(urlOf(domains('a.test'), {}, { settings: new Set(), domains: new Map() })).toBe(
     'http://blog.localhost/',
   );
 });

@@ -220,11 +220,6 @@ function catchInterrupt(screen: Screen, { stderr }: World): Disposable & { reado
 function refuse(error: unknown, redact: Redact): never {
   if (!(error instanceof CliError)) throw error;
   const { message, hint, exit } = error;
-  if (error instanceof ApiError && error.status === 404)
-    throw new CliError('This host runs a version of Kith without --try', {
-      hint: 'See `kith help docs/hosts/upgrades.md`',
-      exit,
-    });
   const text = [message, hint ?? ''].join();
   const more = redact(text) === text ? [] : ['To see the names, add --unredacted'];
   throw new CliError(redact(message), {

@@ -214,7 +214,7 @@ function oldVersions(view: View, live: readonly PeerFacts[]): readonly Problem[]
     .map((facts) => {
       const runs =
         numberOf(facts) === numberOf(newest)
-          ? `an older build of Kith ${facts.version}: it has data format ${formatOf(facts)}, others have ${formatOf(newest)}`
+          ? `an older build of Kith ${facts.version}: it has data format ${facts.format}, others have ${newest.format}`
           : `Kith ${facts.version}, others run ${newest.version}`;
       return problem('version_old', { host: peerRef(view, facts.peer).name, runs });
     });
@@ -222,14 +222,10 @@ function oldVersions(view: View, live: readonly PeerFacts[]): readonly Problem[]
 
 /** Builds with different data formats can share a version number. */
 function compareAgents(a: PeerFacts, b: PeerFacts): number {
-  return numberOf(a).localeCompare(numberOf(b), 'en', { numeric: true }) || formatOf(a) - formatOf(b);
+  return numberOf(a).localeCompare(numberOf(b), 'en', { numeric: true }) || a.format - b.format;
 }
 
 /** The commit after the "+" has no order, and a host that runs from sources may lack it. */
 function numberOf({ version }: PeerFacts): string {
   return version.replace(/\+.*/, '');
-}
-
-function formatOf({ format = 1 }: PeerFacts): number {
-  return format;
 }
