@@ -642,10 +642,6 @@ export const GROUPS: CommandGroups = {
 
 /** Commands that no list shows. They keep their own help. Scripts use them, so none is ever removed. */
 export const HIDDEN: Summaries = {
-  // Replaced by `updates`.
-  'images:check': 'check for newer images',
-  // Replaced by `rollback --with-data`.
-  'updates:undo': 'go back to a restore point, with the data',
   // Heroku needs this wait. Kith serves a domain at once.
   'domains:wait': 'wait until domains are served',
   // Only git runs these.

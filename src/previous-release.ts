@@ -104,6 +104,14 @@ export const IMAGE_MARKS = { followsDocker: true } as const;
 
 // Releases and projects
 
+/** Its agents send no `config_state`, so the CLI applies their rule. Without them, that field is required. */
+export function saidConfigState<State, Release extends { readonly config_state?: State }>(
+  release: Release,
+  rule: (release: Release) => State,
+): State {
+  return release.config_state ?? rule(release);
+}
+
 /** Without it, the CLI backs up only the volumes before an update, and saves no restore point. */
 export const KEEPS_POINTS = { keeps_points: true } as const;
 

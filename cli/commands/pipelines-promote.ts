@@ -21,7 +21,7 @@ export default defineCommand({
     },
   },
   details:
-    'Releases the code that serves to the apps in the next stage. Each app keeps its own config vars. With the safeguard strict-deploys, waits for a release that is still starting, and refuses one that has failed.',
+    'Releases the code that serves to the apps in the next stage. Each app keeps its own config vars. Waits for a release that is still starting, and refuses one that has failed.',
   examples: [
     'kith pipelines:promote -a blog-staging',
     'kith pipelines:promote -a blog-staging --to blog,blog-eu',

@@ -8,9 +8,7 @@ export default defineCommand({
     const { screen } = context;
     const app = await context.app();
     const [point] = (await savePoint(context, app, 'manual')).points;
-    // Scripts read the id from this line.
-    const command = context.world.stdout.isTTY === true ? 'rollback' : 'updates:undo';
     if (screen.isJson) screen.json(point);
-    else screen.line(`To go back to this moment: kith ${command} ${point?.id} -a ${app}`);
+    else screen.line(`To go back to this moment: kith rollback ${point?.id} -a ${app}`);
   },
 });

@@ -33,6 +33,40 @@ export const CRASHES_FINAL = {
   oldDyno: 3,
 } as const;
 
+/** For so long after a project's first crash, a dyno's crashes on other hosts do not count. */
+export const PATIENT_MS = 60_000;
+/** A dyno that has been up for this long is over its crashes. */
+export const RECOVERED_MS = 60_000;
+/** So soon after a release, one crash is worth a warning. Later it takes two. */
+export const FIRST_CRASH_MS = 120_000;
+/** How long a port may stay closed. That is about the four boot timeouts after which a slug's release fails. */
+export const PORT_MS_MAX = 5 * 60_000;
+/** How long a failed worker's record waits for the web dynos to show whether they work. */
+export const WEB_WAIT_MS_MAX = 5 * 60_000;
+/** After a longer gap between two looks, the judging agent has stalled, and its facts are stale. */
+export const GAP_MS_MAX = 5_000;
+
+/** Fewer errors fail no release, whether Kith or visitors get them. */
+export const ERRORS_MIN = 5;
+/** How long errors may last, in multiples of the steady time. A project's database may start after its web service. */
+export const ERROR_PATIENCE = { alone: 2, inProject: 6 } as const;
+/** Between Kith's own requests to a new release. */
+export const ASK_PAUSE_MS = { min: 1_000, max: 60_000 } as const;
+/** Covers the last answers of the old dynos, and the delay of routes and log lines. */
+export const SWITCH_MS = 2_000;
+/** Times since the switch: until pages that are not ready cause a warning, and until good answers may end the watch. */
+export const PAGES_MS = { warmUp: 30_000, early: 10 * 60_000 } as const;
+/** After so many good answers, errors are a fault of the app and not of its release. */
+export const PROOF_VISITS = 100;
+/** Of the last so many visits, this many errors begin a warning, and that few end it. */
+export const ERROR_RATE = { visits: 50, begins: 10, ends: 2 } as const;
+/** Fewer visits before the release say nothing about its usual errors. */
+export const USUAL_VISITS_MIN = 10;
+/** Visitors can begin and end a warning, and must not fill the ledger. */
+export const WARNING_TURNS_MAX = 8;
+/** A warning ends after this time. By then the owner has been told, and means it. */
+export const WARNING_MS = 24 * 3_600_000;
+
 /** How long a dyno may say that it is not ready. */
 export const WARM_UP_MS = {
   /** New code may migrate its data first. */
@@ -45,6 +79,10 @@ export const WARM_UP_MS = {
 export const WORKER_PROVEN_MS = 5 * 60_000;
 /** How long a release is watched once it is live, and tried again once it is held back. Later, nobody expects either. */
 export const AFTERMATH_MS = 3_600_000;
+/** A release that failed while something that it needs was away is tried again for this long. */
+export const EXCUSED_MS_MAX = 24 * 3_600_000;
+/** Between the requests to the test dyno of a release that is held back. */
+export const RETRY_PAUSE_MS = 10_000;
 /** A release that passes as a test dyno but fails in earnest must not come back for ever. */
 export const ROUNDS_MAX = 3;
 

@@ -37,12 +37,9 @@ import { liveDynos, type LiveDyno } from '../lib/reports/live-dynos.ts';
 import type { AnswerSight } from './judge/step-answers.ts';
 import { longStarts } from '../peer/dynos/long-starts.ts';
 import { LONG_START_MS } from '../dynos/life/timeouts.ts';
-import { DOUBT_FACTOR, ROUNDS_MAX } from './limits.ts';
+import { DOUBT_FACTOR, ROUNDS_MAX, WEB_WAIT_MS_MAX } from './limits.ts';
 import type { Habits } from './judge/habits.ts';
 import { isBarred } from '../ledger/outcomes/resumed.ts';
-
-/** How long a failed worker's record waits for the web dynos to show whether they work. */
-const WAIT_MS_MAX = 5 * 60_000;
 
 export type Evidence = {
   readonly failure: Failure;
@@ -90,7 +87,7 @@ export function planHold(sight: AnswerSight, evidence: Evidence): Hold | 'wait' 
     ? hasWeb || serves || mayServe
     : hasWeb && (serves || mayServe) && isNoBetter(sight, evidence, fallback, type);
   if (type !== 'web' && othersDecide)
-    return serves || watchedMs > WAIT_MS_MAX ? { ...stay, isTolerated: true } : 'wait';
+    return serves || watchedMs > WEB_WAIT_MS_MAX ? { ...stay, isTolerated: true } : 'wait';
   if (endangersData(app, fallback) || isBarred(app, type, fallback)) return stay;
   if (failure.cause !== 'crash' && mayFinishStart(sight, type, watchedMs))
     return { round, stage: 'trying', type };

@@ -9,7 +9,7 @@ import type { ReleaseResource } from '../../src/api/deploys/release.ts';
 import { Acme, urlOf } from '../data/addons/acme.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { freePort } from '../helpers/free-port.ts';
-import { QUICK_RELEASES, SOON, useCluster, WAIT_MS } from './cluster.ts';
+import { QUICK_RELEASES, useCluster, WAIT_MS } from './cluster.ts';
 import type { Peer } from './peer.ts';
 import { Repo } from './repo.ts';
 import { answers } from './apps.ts';
@@ -241,41 +241,22 @@ test(
   },
 );
 
-test.each(['on', 'off'])(
-  "an earlier manual's deploy.sh works with strict-deploys=%s",
-  SLOW,
-  async (value) => {
-    await ash.kith(['cluster:set', `strict-deploys=${value}`]);
-    const app = `script-${value}`;
-    const repo = await liveSite(app);
-    const ca = await (await fetch(`${ash.api}/kith/ca.pem`)).text();
-    const env = {
-      KITH_HOST: ash.api,
-      KITH_TOKEN: ash.token,
-      KITH_APP: app,
-      KITH_CA: ca,
-      TMPDIR: cluster.dir,
-    };
-    const deploy = () =>
-      run('bash', [join(ROOT, 'test/fixtures/deploy.sh')], { cwd: repo.dir, env, withinMs: DEPLOY_MS });
-    await repo.commit({ Procfile: 'web: sh start.sh\nrelease: false\n' });
-    expect((await deploy()).status).toBe(1);
-    await repo.commit(siteOf('two'));
-    must(await deploy());
-    await answers(ash, app, /two/);
-  },
-);
-
-test('without strict-deploys, commands keep their exit codes', SLOW, async () => {
-  await ash.kith(['cluster:set', 'strict-deploys=off']);
-  const repo = await liveSite('lax');
-  const wait = async (...flags: readonly string[]) =>
-    (await ash.tryKith(['ps:wait', ...flags, '-a', 'lax'])).status;
+test("an earlier manual's deploy.sh works", SLOW, async () => {
+  const app = 'script';
+  const repo = await liveSite(app);
+  const ca = await (await fetch(`${ash.api}/kith/ca.pem`)).text();
+  const env = {
+    KITH_HOST: ash.api,
+    KITH_TOKEN: ash.token,
+    KITH_APP: app,
+    KITH_CA: ca,
+    TMPDIR: cluster.dir,
+  };
+  const deploy = () =>
+    run('bash', [join(ROOT, 'test/fixtures/deploy.sh')], { cwd: repo.dir, env, withinMs: DEPLOY_MS });
   await repo.commit({ Procfile: 'web: sh start.sh\nrelease: false\n' });
-  expect(must(await repo.push(ash, 'lax')).stderr).not.toContain('deployed to Kith');
-  expect([await wait(), await wait('--strict')]).toEqual([0, 1]);
-  const commit = await repo.commit(siteOf('two', 'KEY'));
-  expect(must(await repo.push(ash, 'lax')).stderr).toContain('v3 still serves');
-  expect(await wait()).toBe(1);
-  await expect.poll(() => repo.refsAt(birch, 'lax'), SOON).toContain(commit);
+  expect((await deploy()).status).toBe(1);
+  await repo.commit(siteOf('two'));
+  must(await deploy());
+  await answers(ash, app, /two/);
 });

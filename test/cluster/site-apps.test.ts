@@ -99,10 +99,10 @@ test('a number that means other code at the site than at the office is refused',
 });
 
 test(
-  'without strict-deploys, a release that starts to crash goes back while the office is gone',
+  'with --go-back always, a release that starts to crash goes back while the office is gone',
   TEST,
   async () => {
-    await office.kith(['cluster:set', 'strict-deploys=off']);
+    await office.kith(['sites:deploy', '--go-back', 'always', '-a', 'till']);
     await deployTill(office, 'broken');
     await answers(first, 'till', /^broken /);
     await Promise.all([second, third].map((box) => box.start({ args: ['--join', invite] })));

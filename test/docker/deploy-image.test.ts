@@ -37,8 +37,8 @@ afterAll(async () => {
 }, LONG.timeout);
 
 const site = (...words: string[]): Promise<string> => ash.kith([...words, '-a', 'site']);
-const status = async (): Promise<string | undefined> =>
-  (await ash.json<ImageCheckResource[]>(['images:check']))[0]?.status;
+const check = (): Promise<ImageCheckResource> => ash.call('/kith/apps/site/image/latest');
+const status = async (): Promise<string> => (await check()).status;
 const otherPlatform = (architecture: string): ImageSpec => ({ isBare: true, architecture });
 
 test('rejects a deploy if no host has Docker', LONG, async () => {
@@ -77,11 +77,11 @@ test('an automatic update makes a backup and pulls only the new layer', LONG, as
 test('a rollback holds the image back, and a digest pins it', LONG, async () => {
   await site('rollback');
   await answers(ash, 'site', /^one$/);
-  const [checked] = await ash.json<ImageCheckResource[]>(['images:check']);
+  const checked = await check();
   expect(checked).toMatchObject({ status: 'held', auto_update: true });
   const output = await dock.kith([
     'deploy',
-    `${registry.host}/site@${checked?.latest}`,
+    `${registry.host}/site@${checked.latest}`,
     '-a',
     'site',
     '--',
@@ -91,7 +91,7 @@ test('a rollback holds the image back, and a digest pins it', LONG, async () => 
   ]);
   expect(output).toContain('Downloaded 0 of 2 layers');
   await answers(ash, 'site', /^two!$/);
-  expect(await ash.json(['images:check'])).toMatchObject([{ status: 'pinned', auto_update: false }]);
+  expect(await check()).toMatchObject({ status: 'pinned', auto_update: false });
 });
 
 test('a new image app has no limits until it gets some, or a size', LONG, async () => {

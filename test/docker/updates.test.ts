@@ -88,7 +88,7 @@ test('goes back to the old image, data and file, although later revisions have d
   for (let n = 0; n < REVISIONS_MAX; n += 1)
     await post('/kith/projects/diary/revisions', { source: null, via: 'cli', status: 'succeeded' });
 
-  await ash.kith(['updates:undo', point, ...APP, '--confirm', 'diary']);
+  await ash.kith(['rollback', point, '--with-data', ...APP, '--confirm', 'diary']);
   await answers(ash, 'diary-site', /one has one\n/);
   expect(await ash.call('/kith/apps/diary-site/containers/web/files')).toEqual({});
 });
@@ -167,19 +167,14 @@ test(
   },
 );
 
-test(
-  'with strict-deploys, an update that answers with errors fails, and names the way back',
-  LONG,
-  async () => {
-    await ash.kith(['cluster:set', 'strict-deploys=on']);
-    await ash.kith(['ps:wait', '--strict', ...SHOP]);
-    const { status, stderr } = await ash.tryKith(['updates:apply', ...SHOP]);
-    expect(stderr).toMatch(/To go back with the data.*500/s);
-    expect(status).toBe(1);
-    await ash.kith(['rollback', ...SHOP, '--with-data', '--confirm', 'shop']);
-    await answers(ash, 'shop-site', /one has one\n/);
-  },
-);
+test('an update that answers with errors fails, and names the way back', LONG, async () => {
+  await ash.kith(['ps:wait', '--strict', ...SHOP]);
+  const { status, stderr } = await ash.tryKith(['updates:apply', ...SHOP]);
+  expect(stderr).toMatch(/To go back with the data.*500/s);
+  expect(status).toBe(1);
+  await ash.kith(['rollback', ...SHOP, '--with-data', '--confirm', 'shop']);
+  await answers(ash, 'shop-site', /one has one\n/);
+});
 
 test(
   'an automatic update that answers with errors keeps its data, and names the way back',

@@ -261,7 +261,6 @@ test('a var promotes no code that is held back, neither with its stand-in nor du
     const about = { type: 'release.outcome', app: appId(1), release: peer.app(1).current! } as const;
     peer.run({ ...about, launch: { isCanary: false, failure: null, ...launch } });
   };
-  peer.run({ type: 'settings.set', changes: { 'strict-deploys': true } });
   peer.run(deploy('good'));
   peer.run({ type: 'formation.scale', app: appId(1), updates: [{ type: 'web', quantity: 1 }] });
   settle({});

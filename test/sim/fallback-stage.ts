@@ -64,14 +64,11 @@ export class FallbackStage extends Stage {
   /** Dynos outlive the agents that know their config. */
   readonly #releases = new Map<string, Release>();
 
-  constructor(
-    peers: number,
-    { seed = 1, web = 1, isStrict = true, kinds = [] as readonly FaultKind[] } = {},
-  ) {
+  constructor(peers: number, { seed = 1, web = 1, kinds = [] as readonly FaultKind[] } = {}) {
     super(peers, seed, kinds);
     this.hasPolicy = false;
     const at = this.peer(0);
-    this.do(at, { type: 'settings.set', changes: { 'check-releases': true, 'strict-deploys': isStrict } });
+    this.do(at, { type: 'settings.set', changes: { 'check-releases': true } });
     this.id = this.create(at, 'shop');
     this.ship('good');
     this.scale({ web, worker: 1 });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
 import type { AppId, BlobId, PeerId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { branchOf } from '../../../src/ledger/releases/latest-push.ts';
+import { deployedPush } from '../../../src/ledger/releases/latest-push.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import { AppLocks } from './app-lock.ts';
 import { ensureRepo, refreshRepo, sweepRepo } from './app-repo.ts';
@@ -76,7 +76,7 @@ export class AppRepos {
    */
   async refresh(app: App): Promise<void> {
     const { blobs, gitHolders, localPeer } = this.#options;
-    const branch = branchOf(localPeer.view(), app);
+    const branch = deployedPush(app);
     const fetch = (bundle: BlobId): Promise<void> => blobs.fetch(bundle, gitHolders(bundle));
     try {
       await refreshRepo({ repo: this.#path(app.id), blobs }, branch, fetch, !this.#trusted.has(app.id));

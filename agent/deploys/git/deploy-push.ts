@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
-import { branchOf, latestPush, type PushedCommit } from '../../../src/ledger/releases/latest-push.ts';
+import { deployedPush, latestPush, type PushedCommit } from '../../../src/ledger/releases/latest-push.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import type { BuildOutcome, Builds } from '../../../src/interfaces/builds.ts';
 import type { Releases } from '../../../src/interfaces/releases.ts';
@@ -106,7 +106,7 @@ async function build(
   say: (line: string) => void,
 ): Promise<boolean> {
   const { repo, app } = parts;
-  const [latest, branch] = [latestPush(app), branchOf(parts.localPeer.view(), app)];
+  const [latest, branch] = [latestPush(app), deployedPush(app)];
   // An earlier push may become live during the build, which moves the branch.
   const undoesNothing = latest?.source === branch?.source || (await containsLatest(repo, latest, push));
   say('Compressing source files... done.');
@@ -142,8 +142,7 @@ async function build(
       refuse: () => {
         const now = parts.localPeer.view().apps.get(app.id);
         if (now === undefined || now.destroyed) return 'the app was destroyed during the build.';
-        const isBranchSafe =
-          undoesNothing || branchOf(parts.localPeer.view(), now)?.source === branch?.source;
+        const isBranchSafe = undoesNothing || deployedPush(now)?.source === branch?.source;
         if (latestPush(now)?.source === latest?.source && isBranchSafe) return null;
         return 'another push arrived in the meantime: fetch first, then push again.';
       },

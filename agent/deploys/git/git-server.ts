@@ -9,7 +9,7 @@
  *    a socket (agent/deploys/git/push-hook.ts).
  * 4. For `main` or `master`, agent/deploys/git/deploy-push.ts stores the history as a bundle and runs a build (continued in
  *    agent/deploys/builds/builder.ts). Other branches are accepted without a build.
- * 5. If the build succeeds, the hook accepts the push and git moves the ref. With `strict-deploys`, the release must
+ * 5. If the build succeeds, the hook accepts the push and git moves the ref. The release must
  *    also become live (agent/deploys/release-phase/watch-launch.ts). If it does so only later, step 2 moves the ref.
  */
 import { addAbortListener } from 'node:events';

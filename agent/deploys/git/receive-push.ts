@@ -15,7 +15,7 @@ import { exitStatus, spawnGit } from './git-process.ts';
 import { readPush, watchForAtomic } from './push-hook.ts';
 import { PUSH_BYTES_MAX, whenTooLarge } from './push-limits.ts';
 import { nameApp } from '../../../src/lib/text/name-app.ts';
-import { branchOf } from '../../../src/ledger/releases/latest-push.ts';
+import { deployedPush } from '../../../src/ledger/releases/latest-push.ts';
 
 export type PushParts = DeployParts & {
   readonly repos: AppRepos;
@@ -135,7 +135,7 @@ async function answerHook(
     held.use(await repos.locks.acquire(app.id));
     const now = localPeer.view().apps.get(app.id) ?? app;
     await repos.refresh(now).catch(async (error: unknown) => {
-      if (!(await containsLatest(repo, branchOf(localPeer.view(), now), push))) throw error;
+      if (!(await containsLatest(repo, deployedPush(now), push))) throw error;
     });
     ended.throwIfAborted();
     const end = (): void => {

@@ -8,6 +8,8 @@ import type { UpdateProgress } from '../print/screen.ts';
 import { explainVerdict, warnOf } from './push/wait-for-release.ts';
 import { newestReleases } from './releases.ts';
 import { warnOfFailure, warnOfUnusedVars } from './serving-release.ts';
+import { configStateOf, type ConfigState } from '../../../src/api/deploys/config-in-use.ts';
+import { saidConfigState } from '../../../src/previous-release.ts';
 
 const WAIT_MS = 15 * 60_000;
 /** Longer than a good change of a small app takes. */
@@ -16,11 +18,7 @@ const LONG_MS = 15_000;
 const STAND_IN_MS = 3_000;
 const OLD_DYNOS_MS = 60_000;
 
-type Fate = {
-  /** `unknown`: the agent is too old to record outcomes. */
-  readonly tag: 'pending' | 'used' | 'failed' | 'idle' | 'canary' | 'no_code' | 'unknown';
-  readonly release: ReleaseResource;
-};
+type Fate = { readonly tag: ConfigState; readonly release: ReleaseResource };
 
 export async function changeReleases(context: Context): Promise<readonly ReleaseResource[]> {
   return newestReleases(context.api, await context.appPath(), VERDICT_RELEASES);
@@ -74,23 +72,8 @@ function fateOf(first: ReleaseResource, releases: readonly ReleaseResource[]): F
       ({ version, inherits_code: isSame }, at) =>
         version >= first.version && !(isSame && releases[at + 1]?.stands_in),
     )
-    .map((release) => ({ tag: tagOf(release), release }));
+    .map((release) => ({ tag: saidConfigState(release, configStateOf), release }));
   return fates.find(({ tag }) => tag === 'used') ?? fates[0] ?? { tag: 'pending', release: first };
-}
-
-function tagOf(release: ReleaseResource): Fate['tag'] {
-  const { slug, status, canary, outcome, current, never_served: neverServed } = release;
-  if (slug === null) return 'no_code';
-  if (status === 'pending' || status === 'failed') return status;
-  if (canary !== undefined && outcome?.state !== 'failed') return 'canary';
-  if (!outcome) return 'unknown';
-  if (outcome.state === 'live') return 'used';
-  // Web works with the change, although another type does not.
-  if (outcome.state === 'failed')
-    return current && !neverServed && outcome.cause !== 'unplaced' && release.fallback?.state !== 'unsafe'
-      ? 'used'
-      : 'failed';
-  return outcome.state === 'idle' ? 'idle' : 'pending';
 }
 
 async function waitUntilUsed(context: Context, first: ReleaseResource): Promise<Fate> {
@@ -157,7 +140,6 @@ async function tell(context: Context, { tag, release }: Fate, isStandIn: boolean
       screen.warn('The change is saved, but it is not in use');
       return warnOf(context, await explainVerdict(context, { tag, release }));
     case 'pending':
-    case 'unknown':
       return screen.note(
         status === 'pending'
           ? `The change is not in use yet: ${label} waits for a release command. ${next}`

@@ -49,7 +49,7 @@ export async function patchConfig(
   );
   await onSaved?.();
   if (verb === 'Setting' && Object.keys(patch).some(isDotted))
-    screen.note('Names with dots or dashes reach only dynos that run an image, on agents with format 10');
+    screen.note('Names with dots or dashes reach only dynos that run an image');
   await followChange(context, Object.keys(patch), releases, releases[0]?.id !== before?.id);
   await noteChange(context, patch);
   if (releases[0]?.id !== before?.id) await warnOfEndedData(context, began);

@@ -30,7 +30,7 @@ export function releaseName(
 
 /**
  * The release that a user has named. At a site a plain number is the site's own, but `kith sites` shows the office's.
- * @param use with `run`, a number that could mean other code is refused. Without the safeguard, scripts rely on it
+ * @param use with `run`, a number that could mean other code is refused
  */
 export async function namedRelease(
   context: Context,
@@ -46,7 +46,7 @@ export async function namedRelease(
   if (own === null) return (await orAbsent(find(`office-${label}`))) ?? find(name);
   if (own.office_label === undefined || own.office_label === label) return own;
   const office = await orAbsent(find(`office-${label}`));
-  const mayRefuse = use === 'run' && context.site !== null && own.strict_office === true;
+  const mayRefuse = use === 'run' && context.site !== null;
   if (mayRefuse && office !== null && office.slug?.id !== own.slug?.id)
     throw new CliError(`${label} means other code at this site than at the office. Nothing was changed`, {
       hint: `Pass office-${label} for the number in the office's list of sites, or site-${label} for the site's own`,

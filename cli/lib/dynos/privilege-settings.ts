@@ -1,6 +1,5 @@
 import { capabilityName } from '../../../src/ledger/containers/capabilities.ts';
 import type { Privilege, PrivilegeOf } from '../../../src/ledger/containers/privileges.ts';
-import { FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
 import type { Client } from '../api/client.ts';
 import { UsageError } from '../line/cli-error.ts';
 import type { FlagSpec, FlagValue } from '../line/specs.ts';
@@ -161,16 +160,6 @@ export function showPrivilege(privilege: Privilege): readonly [string, string] {
     if (text !== null) return [name, text];
   }
   return [privilege.kind, 'true'];
-}
-
-/** The name of a peer below this format. */
-export async function findOlderPeer(
-  api: Client,
-  needed: number = FORMAT_WITH_PRIVILEGES,
-): Promise<string | undefined> {
-  const peers = await api.get('/kith/peers');
-  return peers.find(({ state, format }) => state !== 'removed' && format !== null && (format ?? 1) < needed)
-    ?.name;
 }
 
 /** Docker also takes a colon after the name, and a switch without a value. */

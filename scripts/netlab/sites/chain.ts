@@ -146,8 +146,8 @@ async function changeLine(chain: Chain): Promise<string> {
 
 async function releaseBadly({ office, source, leeds, york }: Chain): Promise<void> {
   const [inLeeds, inYork] = [await countReleases(leeds.box), await countReleases(york.box)];
-  // The till has a volume, on which a strict office's shops do not go back unasked.
-  await office.kith('cluster:set', 'strict-deploys=off');
+  // The till has a volume, on which shops do not go back by default.
+  await office.kith('sites:deploy', '--go-back', 'always', '-a', 'till');
   await deployTill(office, source, 'broken');
   await soon('the switch', async () => assert.ok((await countReleases(leeds.box)) > inLeeds));
   leeds.uplink.set(DEAD);

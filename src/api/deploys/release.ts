@@ -20,6 +20,7 @@ import { isUndeployed } from '../../ledger/outcomes/is-undeployed.ts';
 import { holdOf, standingOf } from '../../ledger/outcomes/standing.ts';
 import { servesInstead } from '../../ledger/outcomes/fallback.ts';
 import { STRICT_OFFICE } from '../../previous-release.ts';
+import { configStateOf, type ConfigState } from './config-in-use.ts';
 
 export type ReleaseResource = {
   readonly id: string;
@@ -40,6 +41,8 @@ export type ReleaseResource = {
   readonly status: Release['status'];
   /** Kith extension: whether the dynos stayed up and answer, which `status` does not say. */
   readonly outcome: Outcome | null;
+  /** Kith extension: whether dynos run with the release's config vars. */
+  readonly config_state?: ConfigState;
   /** Kith extension, present while the outcome is `pending` and also depends on how the release answers. */
   readonly awaits_answer?: true;
   /** Kith extension, present until the release is live: the last release that served before it. */
@@ -92,7 +95,7 @@ export function releaseResource(
   isStrict = true,
 ): ReleaseResource {
   const warning = warningOf(app, release);
-  return {
+  const resource: ReleaseResource = {
     id: releaseUuid(release.id),
     version: release.number,
     label: release.label,
@@ -126,6 +129,7 @@ export function releaseResource(
     created_at: isoTime(release.createdAt),
     updated_at: isoTime(release.settled?.hlc.ms ?? release.createdAt),
   };
+  return { ...resource, config_state: configStateOf(resource) };
 }
 
 /** Oldest first. Every peer breaks ties between equal numbers in the same way. */

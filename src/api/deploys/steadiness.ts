@@ -25,7 +25,7 @@ export type SteadinessResource = {
 };
 
 export type SteadySight = Pick<SteadyGoal, 'steadyMs' | 'isPatient'> & {
-  readonly release: { readonly id: string; readonly outcome?: Outcome | null } | undefined;
+  readonly release: { readonly id: string; readonly outcome: Outcome | null };
   readonly formation: readonly Pick<FormationResource, 'type' | 'quantity' | 'canary'>[];
   readonly dynos: readonly DynoResource[];
   /** The only process type that counts. */
@@ -39,17 +39,17 @@ export type SteadyWatch = Map<string, Steadiness>;
 /** Takes one look, and adds it to `watch`. */
 export function lookAtSteadiness(watch: SteadyWatch, sight: SteadySight, now: number): SteadinessResource {
   const { release, type = null } = sight;
-  const state = release?.outcome?.state ?? 'live';
+  const state = release.outcome?.state ?? 'live';
   const isWanted = (each: { readonly type: string }): boolean => type === null || each.type === type;
   const dynos = sight.dynos.filter(
     (dyno) =>
-      isWanted(dyno) && dyno.type !== 'run' && (dyno.standby !== true || dyno.release.id === release?.id),
+      isWanted(dyno) && dyno.type !== 'run' && (dyno.standby !== true || dyno.release.id === release.id),
   );
   // The judge has accepted that this release's workers end.
-  const rests = (dyno: DynoResource): boolean => release?.outcome?.state === 'live' && hasEnded(dyno);
+  const rests = (dyno: DynoResource): boolean => release.outcome?.state === 'live' && hasEnded(dyno);
   const counted = dynos.map((dyno) => (rests(dyno) ? { ...dyno, state: 'idle' } : dyno));
   const goals = goalsOf(sight).map((goal) => ({ ...goal, formation: goal.formation.filter(isWanted) }));
-  const first = state === 'live' || hasErrors(release?.outcome) ? withUptimes(sight, now) : UNSEEN;
+  const first = state === 'live' || hasErrors(release.outcome) ? withUptimes(sight, now) : UNSEEN;
   const steps = goals.map((goal) => {
     const next = stepSteadiness(watch.get(goal.release) ?? first, counted, goal, now);
     watch.set(goal.release, next);
@@ -81,7 +81,7 @@ export function hasEnded({ ended, state, outdated }: DynoResource): boolean {
 /** The goal of the ordinary dynos, followed by that of a canary. */
 function goalsOf({ formation, release, steadyMs, isPatient }: SteadySight): readonly SteadyGoal[] {
   const canary = formation.find((entry) => entry.canary)?.canary;
-  const main = { release: canary?.stable.id ?? release?.id ?? '', formation, steadyMs, isPatient };
+  const main = { release: canary?.stable.id ?? release.id, formation, steadyMs, isPatient };
   if (canary?.release == null) return [main];
   return [
     main,

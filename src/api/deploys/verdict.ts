@@ -16,7 +16,7 @@ const STANDBY_MS_MAX = 15_000;
 const STOPPING_MS_MAX = 5_000;
 
 export type Verdict = {
-  /** `done` also covers a release without dynos, and one whose agent is too old to record outcomes. */
+  /** `done` also covers a release without dynos, and a stored one without an outcome. */
   readonly tag: 'pending' | 'done' | 'failed' | 'replaced';
   /** The awaited release, or a later one with the same code. */
   readonly release: ReleaseResource;

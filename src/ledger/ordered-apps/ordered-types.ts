@@ -69,7 +69,7 @@ export type Ordered = {
   readonly name?: string;
   /** Whether the office has `check-releases` on. Recorded only at a site that has it off. */
   readonly isChecked?: boolean;
-  /** Whether the office has `strict-deploys` on. */
+  /** The order's `strict`: the site stays on failed code that may have changed the app's files. */
   readonly isStrict?: boolean;
   /** Later labels of the office for releases that the site already ran, newest first. */
   readonly aliases?: readonly { readonly label: string; readonly request: string }[];

@@ -3,7 +3,6 @@ import type { App } from '../apps/app-types.ts';
 import type { Release, SlugRef } from './release-types.ts';
 import { newestReleases } from './release-history.ts';
 import { remembered } from '../../lib/collections/remembered.ts';
-import type { View } from '../view.ts';
 import { isUndeployed } from '../outcomes/is-undeployed.ts';
 
 /** Garbage collection asks about every app, and the search may read from disk. */
@@ -23,14 +22,9 @@ export function latestPush(app: App): PushedCommit | null {
 }
 
 /**
- * Where the app's branch points. A rollback does not move it, so users can continue from their last push. With
- * `strict-deploys`, it moves only once the code is deployed, so a failed push can be repeated or amended at any host.
+ * The newest push that was deployed, at once or by a later config change. The app's branch points there, so a failed
+ * push can be repeated or amended at any host. A rollback does not move it, so users can continue from their last push.
  */
-export function branchOf({ safeguards }: Pick<View, 'safeguards'>, app: App): PushedCommit | null {
-  return safeguards.has('strict-deploys') ? deployedPush(app) : latestPush(app);
-}
-
-/** The newest push that was deployed, at once or by a later config change. */
 export function deployedPush(app: App): PushedCommit | null {
   return latestPush(app) && commitOf(findDeployed(app).slug);
 }

@@ -1,14 +1,9 @@
 /* Keeps the ledger's record of what is still open about a live release. */
-import { AFTERMATH_MS } from '../limits.ts';
+import { AFTERMATH_MS, WARNING_TURNS_MAX, WARNING_MS } from '../limits.ts';
 import { wantedFormation } from '../../ledger/outcomes/outcome-of.ts';
 import type { Aftermath, Warning } from '../../ledger/outcomes/outcome-types.ts';
 import { aftermathOf } from '../../ledger/outcomes/standing.ts';
 import type { AnswerSight } from './step-answers.ts';
-
-/** Visitors can begin and end a warning, and must not fill the ledger. */
-const TURNS_MAX = 8;
-/** By then the owner has been told, and means it. */
-const WARNING_MS = 24 * 3_600_000;
 
 export type Findings = {
   /** By cause, the most serious first. Null if all is well, and undefined while that is not known. */
@@ -33,11 +28,12 @@ export function nextAftermath(
   const found = Object.entries(warnings).flatMap(
     ([cause, warning]) => (warning === undefined && told?.cause === cause ? told : warning) ?? [],
   );
-  const isSpent = turn >= TURNS_MAX && found[0]?.cause !== told?.cause;
+  const isSpent = turn >= WARNING_TURNS_MAX && found[0]?.cause !== told?.cause;
   const warning = liveMs < WARNING_MS && !isSpent ? found[0] : undefined;
   const running = wantedFormation(sight.app, sight.release).map(({ type }) => type);
   const open = liveMs < AFTERMATH_MS ? workers.filter((type) => running.includes(type)) : [];
-  const isSame = warning?.cause === told?.cause && (warning?.status === told?.status || turn >= TURNS_MAX);
+  const isSame =
+    warning?.cause === told?.cause && (warning?.status === told?.status || turn >= WARNING_TURNS_MAX);
   if (isSame && open.length === watched.length) return undefined;
   return { turn: turn + 1, ...(warning && { warning }), ...(open.length > 0 && { workers: open }) };
 }

@@ -3,14 +3,12 @@ import { liveDynos, type LiveDyno } from '../../lib/reports/live-dynos.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
 import { standingOf } from '../../ledger/outcomes/standing.ts';
 import type { AnswerSight } from './step-answers.ts';
+import { RECOVERED_MS } from '../limits.ts';
 
 /** `ends`: it exits with status 0, and is started again. */
 export type Habit = 'stays' | 'ends' | 'crashes';
 /** A type is missing if no old dyno was seen. One that waits for its restart is replaced before the first look. */
 export type Habits = ReadonlyMap<string, Habit>;
-
-/** A dyno that has been up for this long is over its crashes. */
-const RECOVERED_MS = 60_000;
 
 export function withHabits(before: Habits, { app, release, peers }: AnswerSight): Habits {
   const seen = liveDynos(app, peers).flatMap((dyno) => {

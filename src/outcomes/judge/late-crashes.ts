@@ -1,7 +1,7 @@
 /* Counts a release's crashes once it is live. They cause a warning, or send a new worker back if it never stays up. */
 import { CRASHES_FORGIVEN_MS } from '../../lib/limits/crashes.ts';
 import { liveDynos, type LiveDyno } from '../../lib/reports/live-dynos.ts';
-import { CRASHES_FINAL, WORKER_PROVEN_MS } from '../limits.ts';
+import { CRASHES_FINAL, WORKER_PROVEN_MS, FIRST_CRASH_MS } from '../limits.ts';
 import { endangersData, fallbackOf, isConfigChange } from '../../ledger/outcomes/fallback.ts';
 import { wantedFormation } from '../../ledger/outcomes/outcome-of.ts';
 import type { Warning } from '../../ledger/outcomes/outcome-types.ts';
@@ -9,9 +9,6 @@ import { isBarred } from '../../ledger/outcomes/resumed.ts';
 import type { Habits } from './habits.ts';
 import type { AnswerSight } from './step-answers.ts';
 import { lacksService } from './step-retry.ts';
-
-/** So soon after a release, one crash is worth a warning. Later it takes two. */
-const SOON_MS = 120_000;
 
 /** Times are by the judging peer's monotonic clock. */
 export type LateCrashes = {
@@ -49,7 +46,7 @@ export function stepLateCrashes(
     last = {
       at: now,
       news: `${type}.${index} ${dyno.hasEnded ? 'has ended with status 0, whereas the old one kept running' : 'has crashed since it went live'}`,
-      isTold: last !== null || added > 1 || now - beganAt < SOON_MS,
+      isTold: last !== null || added > 1 || now - beganAt < FIRST_CRASH_MS,
     };
   }
   const up = dynos.filter(({ phase }) => phase === 'up');

@@ -1,9 +1,7 @@
 import type { DynoResource } from '../../api/dynos/dyno.ts';
 import { checkFailure, hopelessDynos, isReplaced } from './hopeless-dynos.ts';
 import { countCrashes, NO_CRASHES, withEarlierCrashes, type CrashCount } from './crash-count.ts';
-import { CRASHES_FINAL, DOUBT_FACTOR } from '../limits.ts';
-
-const PATIENT_MS = 60_000;
+import { CRASHES_FINAL, DOUBT_FACTOR, PATIENT_MS } from '../limits.ts';
 
 export type SteadyGoal = {
   /** The API's id of the release. */

@@ -33,7 +33,7 @@ import { plainLine } from '../../lib/text/plain-text.ts';
 import { withoutStandbys } from '../serving-dynos.ts';
 import { aftermathOf, standingOf } from '../../ledger/outcomes/standing.ts';
 import { CLOSED, hasFailedForErrors, LOST, mayBeClosed, mayHideOrder, NOT_READY } from '../answers.ts';
-import { WARM_UP_MS } from '../limits.ts';
+import { WARM_UP_MS, ERRORS_MIN, ERROR_PATIENCE, ASK_PAUSE_MS, SWITCH_MS, PAGES_MS } from '../limits.ts';
 import {
   isExcusedByOld,
   lastOldStatus,
@@ -45,14 +45,6 @@ import {
 } from './old-answers.ts';
 import { fallbackOf } from '../../ledger/outcomes/fallback.ts';
 
-const ERRORS_MIN = 5;
-/** In multiples of the steady time. A project's database may start after its web service. */
-const PATIENCE = { alone: 2, inProject: 6 } as const;
-const PAUSE_MS = { min: 1_000, max: 60_000 } as const;
-/** Covers the last answers of the old dynos, and the delay of routes and log lines. */
-const SWITCH_MS = 2_000;
-/** Times since the switch: until pages that are not ready cause a warning, and until good answers may end the watch. */
-const PAGES_MS = { warmUp: 30_000, early: 10 * 60_000 } as const;
 const PATH_CHARS_MAX = 100;
 
 export type AnswerSight = {
@@ -137,7 +129,7 @@ export function stepAnswers(
     ...heard,
     mustAnswer: (heard.mustAnswer ?? mustAnswer(app, release)) || heard.old.statuses.some(isGoodAnswer),
     hasAnswered: heard.hasAnswered || hasAnswered(release),
-    errors: heard.errors !== null && now - heard.errors.lastAt < 2 * PAUSE_MS.max ? heard.errors : null,
+    errors: heard.errors !== null && now - heard.errors.lastAt < 2 * ASK_PAUSE_MS.max ? heard.errors : null,
     switchedAt: heard.switchedAt ?? (hasSwitched ? now : null),
   };
   const effects: Question[] = [];
@@ -175,11 +167,15 @@ export function judgeAnswers(answers: Answers, sight: AnswerSight, now: number):
   if (cause === 'visitor_errors') return { tag: haveRecovered(visits) ? 'sound' : 'open' };
   if (isPaused(sight)) return { tag: 'sound' };
   // Without a duty to answer, the short wait only saves a second op.
-  if (asks?.count === 1 && asks.isOut && (answers.mustAnswer === true || now - asks.firstAt < PAUSE_MS.min))
+  if (
+    asks?.count === 1 &&
+    asks.isOut &&
+    (answers.mustAnswer === true || now - asks.firstAt < ASK_PAUSE_MS.min)
+  )
     return { tag: 'open' };
   const isOwed = answers.mustAnswer === true && wantsAnswer(answers, sight);
   if (errors !== null && isOwed && !isExcused(errors.status, answers, sight)) {
-    const patienceMs = steadyMs * (app.group === null ? PATIENCE.alone : PATIENCE.inProject);
+    const patienceMs = steadyMs * (app.group === null ? ERROR_PATIENCE.alone : ERROR_PATIENCE.inProject);
     const reason = `${describeAnswer(errors.status)}, although it worked before`;
     return hasLasted(app, errors, patienceMs)
       ? { tag: 'failing', failure: { cause: 'errors', reason } }
@@ -284,7 +280,7 @@ function isAskDue(
 
 /** The pauses grow with the time since `from`, or else since the first turn. */
 function isDue({ firstAt, lastAt, isOut }: Turns, from: number | null, now: number): boolean {
-  const pauseMs = Math.min(Math.max(PAUSE_MS.min, (lastAt - (from ?? firstAt)) / 5), PAUSE_MS.max);
+  const pauseMs = Math.min(Math.max(ASK_PAUSE_MS.min, (lastAt - (from ?? firstAt)) / 5), ASK_PAUSE_MS.max);
   return !isOut && now - lastAt >= pauseMs;
 }
 

@@ -41,18 +41,14 @@ import { beginRetry, lacksService, stepRetry, type Retry } from './step-retry.ts
 import type { WantedSlot } from '../../dynos/placement/types.ts';
 import { runsAsInDocker } from '../../dynos/life/runs-as-in-docker.ts';
 import { isGoodAnswer } from '../../lib/reports/answer-status.ts';
-import { AFTERMATH_MS } from '../limits.ts';
+import { AFTERMATH_MS, GAP_MS_MAX, PORT_MS_MAX } from '../limits.ts';
 import { aftermathAt, recordAfterLive, type LiveWatch } from './after-live.ts';
 import { hasAftermath } from './aftermath.ts';
 import { endingTypes, withHabits } from './habits.ts';
 import { mayStillCrash, stepLateCrashes, workersOnTrial } from './late-crashes.ts';
 import { addDelay } from '../../lib/limits/start-delay.ts';
 
-/** After a longer gap between two looks, this agent has stalled, and its facts are stale. */
-const GAP_MS_MAX = 5_000;
 const REASON_CHARS_MAX = 500;
-/** About as long as the four boot timeouts after which a slug's release fails. */
-const PORT_MS_MAX = 5 * 60_000;
 
 export type LaunchSight = AnswerSight & { readonly unplaced: ReturnType<LocalPeer['unplaced']> };
 

@@ -5,7 +5,14 @@
  * fails proves nothing, because it has no visitors. A type that stops first cannot have one, and each attempt interrupts
  * it. It is therefore tried again only once something else that was broken has recovered.
  */
-import { AFTERMATH_MS, CRASHES_FINAL, DOUBT_FACTOR, WORKER_PROVEN_MS } from '../limits.ts';
+import {
+  AFTERMATH_MS,
+  CRASHES_FINAL,
+  DOUBT_FACTOR,
+  WORKER_PROVEN_MS,
+  EXCUSED_MS_MAX,
+  RETRY_PAUSE_MS,
+} from '../limits.ts';
 import { knownSlots } from '../../dynos/placement/wanted.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { isHeldForErrors } from '../../ledger/outcomes/must-answer.ts';
@@ -18,9 +25,6 @@ import { othersOf } from '../../peer/updates/return-guards.ts';
 import { liveDynos, type LiveDyno } from '../../lib/reports/live-dynos.ts';
 import type { AnswerSight, Question, Reply } from './step-answers.ts';
 import { outcomeOf } from '../../ledger/outcomes/outcome-of.ts';
-
-const EXCUSED_MS_MAX = 24 * 3_600_000;
-const ASK_PAUSE_MS = 10_000;
 
 const servers = valuesWhere((app: App) => !app.destroyed && isKithServer(app));
 
@@ -76,7 +80,7 @@ export function stepRetry(
     troubledAt: isTroubled ? now : before.troubledAt,
     hasSeenFault: before.hasSeenFault || isTroubled || watched.some(({ crashes }) => crashes > 0),
     up: isSame ? before.up : { dynos, since: now },
-    askAt: statuses.length > 0 ? now + ASK_PAUSE_MS : before.askAt,
+    askAt: statuses.length > 0 ? now + RETRY_PAUSE_MS : before.askAt,
     hasAnswered:
       isSame && (before.hasAnswered || statuses.some((status) => status !== null && isGoodAnswer(status))),
   };

@@ -2,18 +2,12 @@
 import type { PeerId } from '../../ids.ts';
 import type { LogLine } from '../../monitoring/logs/line.ts';
 import { isBrokenResponse, parseRouterLogLine } from '../../network/routing/log-line.ts';
+import { ERRORS_MIN, PROOF_VISITS, ERROR_RATE, USUAL_VISITS_MIN } from '../limits.ts';
 
 /** How many of the router's newest lines each reading takes. */
 export const VISITS_PER_READ = 200;
 const PAGES_MAX = 1_000;
 const RECENT_MAX = 10;
-const ERRORS_MIN = 5;
-/** After so many good answers, errors are a fault of the app and not of its release. */
-const PROOF = 100;
-/** Of the last so many visits, this many errors begin a warning, and that few end it. */
-const RATE = { visits: 50, begins: 10, ends: 2 } as const;
-/** Fewer visits before the release say nothing about its usual errors. */
-const USUAL_VISITS_MIN = 10;
 /** Some servers answer a scanner's odd methods with this. */
 const NOT_IMPLEMENTED = 501;
 
@@ -68,11 +62,12 @@ export function withVisits(
     )
     .map(({ status }) => status)
     .filter((status) => !before.hasSwitched || !excused.ofWarning.includes(status));
-  const statuses = [...before.statuses, ...told].slice(-RATE.visits);
+  const statuses = [...before.statuses, ...told].slice(-ERROR_RATE.visits);
   const errors = statuses.filter((status) => status >= 500).length;
   if (!before.hasSwitched) {
     // Later readings may hold the first answers of the new release.
-    const isGood = before.statuses.length === 0 && statuses.length >= USUAL_VISITS_MIN && errors <= RATE.ends;
+    const isGood =
+      before.statuses.length === 0 && statuses.length >= USUAL_VISITS_MIN && errors <= ERROR_RATE.ends;
     const rate = isGood ? 'good' : before.rate;
     const owed = new Set([...before.owed, ...worked].slice(-PAGES_MAX));
     // For the same reason, only the first reading can show that a page failed before.
@@ -80,7 +75,7 @@ export function withVisits(
     const hopeless = new Set([...before.hopeless, ...failed.map(({ page }) => page)]).difference(owed);
     return { ...before, marks, hasSwitched, statuses, rate, owed, hopeless };
   }
-  const isBad = errors >= RATE.begins || (before.rate === 'bad' && errors > RATE.ends);
+  const isBad = errors >= ERROR_RATE.begins || (before.rate === 'bad' && errors > ERROR_RATE.ends);
   const owed = before.owed.difference(new Set(worked));
   const failures = new Map([...before.failures].filter(([page]) => owed.has(page)));
   for (const visit of visits)
@@ -151,7 +146,7 @@ export function canBreak(
   isEarly: boolean,
 ): boolean {
   if (!hasSwitched || rate === 'bad' || failures.size > 0) return true;
-  return isEarly ? rate === 'good' || owed.size > 0 : owed.size > 0 && successes < PROOF;
+  return isEarly ? rate === 'good' || owed.size > 0 : owed.size > 0 && successes < PROOF_VISITS;
 }
 
 /**

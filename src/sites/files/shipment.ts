@@ -19,7 +19,7 @@ export type Shipment = {
   /** Without git history or recipe. */
   readonly slug: SlugRef;
   readonly variants: readonly Variant[];
-  /** Stack images for Docker hosts that have none, by `stackKey`. See `dateOf` for `madeAt`, which older offices omit. */
+  /** Stack images for Docker hosts that have none, by `stackKey`. See `dateOf` for `madeAt`, which a stored shipment may lack. */
   readonly stacks: readonly {
     readonly key: string;
     readonly name: string;

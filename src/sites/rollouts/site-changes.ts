@@ -175,9 +175,8 @@ function forecast(outlook: Outlook, site: SiteId): string {
   if (returnsTo !== undefined && (isStopped || report.running === label))
     return `gets ${label} ${when(coming)}`;
   if (returnsTo !== undefined && (next !== null || report?.running != null)) {
-    const restarts = report?.code === undefined ? `, and restarts ${timeAt(links, site, plan.at)}` : '';
     return returnsTo.includes(report?.running ?? '')
-      ? `already runs the same as ${label}${restarts}`
+      ? `already runs the same as ${label}`
       : `goes back to ${returnsTo[0]} (as ${label}) ${timeAt(links, site, null)}`;
   }
   const content = next ?? current?.edition.content;

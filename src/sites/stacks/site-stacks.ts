@@ -59,7 +59,7 @@ function isNewerStack(
 
 /**
  * Whether the image that came with a slug replaces the site's, so that new code never runs on an old system.
- * An older office sends no date. Its image counts as newer if the app has never had it, and has had the site's.
+ * A stored shipment may lack the date. Its image counts as newer if the app has never had it, and has had the site's.
  * `blob` is the site's id.
  */
 export function takesStackOfSlug(

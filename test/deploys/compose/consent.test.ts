@@ -1,7 +1,9 @@
+import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { runCli } from '../../../cli/lib/line/run-cli.ts';
 import type { ContainerResource } from '../../../src/api/dynos/container.ts';
+import type { VolumeId } from '../../../src/ids.ts';
 import { FORMAT } from '../../../src/ledger/format.ts';
 import { tokenFor } from '../../api/callers.ts';
 import { startApi, type Harness } from '../../api/harness.ts';
@@ -173,7 +175,12 @@ const STORED = "ports: ['8443:8443', '7777:7777'], volumes: ['/srv/shop:/data']"
 
 /** The app, marker, names, port and volume that Kith gave this service before format 10. */
 async function deployAsBefore(): Promise<void> {
-  await api.deployedApp('shop-vpn');
+  const ref = { app: await api.deployedApp('shop-vpn'), volume: randomUUID() as VolumeId };
+  const place = { peer: api.localPeer.self, copy: '0'.repeat(16) };
+  const by = { user: 'kith', request: null };
+  api.localPeer.write({ type: 'volume.create', ...ref, name: 'dir-srv-shop', place }, by);
+  api.localPeer.write({ type: 'volume.ready', ...ref, by: place.peer, copy: place.copy }, by);
+  api.localPeer.write({ type: 'volume.mount', ...ref, mount: { process: 'web', path: '/data' } }, by);
   const marker = {
     project: 'shop',
     service: 'vpn',
@@ -186,8 +193,6 @@ async function deployAsBefore(): Promise<void> {
     ['PATCH', '/apps/shop-vpn/config-vars', { KITH_COMPOSE: JSON.stringify(marker) }],
     ['PUT', '/kith/apps/shop-vpn/service-names', { group: 'shop', services }],
     ['PATCH', WEB, { port: 7777 }],
-    ['POST', '/kith/apps/shop-vpn/volumes', { name: 'dir-srv-shop' }],
-    ['PATCH', '/kith/apps/shop-vpn/volumes/dir-srv-shop', { mount: { type: 'web', path: '/data' } }],
   ] as const)
     expect((await api.call(method, path, body)).body).not.toHaveProperty('message');
   vi.spyOn(api.localPeer, 'checkFolder').mockResolvedValue({ state: 'ready' });

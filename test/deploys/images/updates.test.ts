@@ -470,7 +470,6 @@ test('reports a registry that refuses the login of an automatic check', async ()
 });
 
 function addSmallVolume(): VolumeId {
-  write({ type: 'settings.set', changes: { 'save-before-updates': true } });
   volumeBytes = 1;
   return addBackedUpVolume('data', '/app/a');
 }
@@ -540,7 +539,6 @@ test.each<[string, () => unknown]>([
   ['a huge volume', () => (volumeBytes = 2 ** 40)],
   ['a volume of unknown size', () => (volumeBytes = null)],
   ['an opt-out', () => deploy({ auto_update: true, back_up_first: false })],
-  ['an older cluster', () => write({ type: 'settings.set', changes: { 'save-before-updates': false } })],
 ])('with %s, an update that answers with errors has no restore point', async (_, arrange) => {
   addSmallVolume();
   await arrange();
@@ -605,14 +603,11 @@ test('an image that never came up goes back, with only the volumes that no other
 });
 
 test.each([
-  { isAutomatic: false, isNew: true, format: FORMAT, points: 0 },
-  { isAutomatic: true, isNew: false, format: FORMAT, points: 0 },
-  { isAutomatic: true, isNew: true, format: FORMAT, points: 1 },
+  { isAutomatic: false, points: 0 },
+  { isAutomatic: true, points: 1 },
 ])('--backup-first always runs the schedules, and does not itself stop the app: %o', async (given) => {
   addSmallVolume();
-  write({ type: 'settings.set', changes: { 'save-before-updates': given.isNew } });
   await deploy({ back_up_first: true, auto_update: true });
-  api.localPeer.announce({ peer: 'other' as PeerId, name: 'other', format: given.format });
   await publish('two');
   await (given.isAutomatic ? check() : deploy());
   expect([pointsOf(app()).length, api.localPeer.view().backups.runs.length]).toEqual([given.points, 1]);

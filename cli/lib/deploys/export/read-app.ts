@@ -99,10 +99,9 @@ export async function readApp(api: Client, wanted: string, skip: readonly string
       .filter(({ group, app }) => group === names.group && app.id !== id)
       .map(({ app }) => app.name),
     jobs: await api.get(`/kith${path}/jobs`),
-    // An older agent has no such endpoints.
-    folders: (await orAbsent(api.get('/kith/folders'))) ?? [],
-    published: (await orAbsent(api.get(`/kith${path}/published-ports`))) ?? [],
-    rules: (await orAbsent(api.get(`/kith${path}/routing`)))?.rules ?? {},
+    folders: await api.get('/kith/folders'),
+    published: await api.get(`/kith${path}/published-ports`),
+    rules: (await api.get(`/kith${path}/routing`)).rules,
     ...(await readData(api, id, skip)),
   };
 }

@@ -10,7 +10,7 @@ import type { Context } from '../../line/context.ts';
 
 /** A setup's own add-ons are empty, but a database that the user names may not be. Scripts only get the warning. */
 export async function askBeforePostdeploy(
-  { api, screen, world }: Pick<Context, 'api' | 'screen' | 'world'>,
+  { screen, world }: Pick<Context, 'screen' | 'world'>,
   dir: string,
   env: Readonly<Record<string, string>>,
 ): Promise<void> {
@@ -21,7 +21,6 @@ export async function askBeforePostdeploy(
   if (!script) return;
   screen.warn(`The postdeploy script of app.json may erase data at ${key}: ${visibleText(script)}`);
   if (world.stdin.isTTY !== true || screen.isJson) return;
-  if ((await api.get('/kith/cluster')).safeguards?.['heroku-push'] !== true) return;
   if (await askYesOrNo(world, 'Set up the app and run this script?')) return;
   throw new CliError('Nothing was changed. To deploy without the script, run `kith apps:create` and push');
 }

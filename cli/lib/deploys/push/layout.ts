@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import { sep } from 'node:path';
 import type { Layout } from '../../../../src/ledger/apps/layout.ts';
-import { orAbsent } from '../../api/or-absent.ts';
-import { CliError, UsageError } from '../../line/cli-error.ts';
+import { UsageError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 
 const SETTINGS: readonly string[] = [
@@ -13,38 +12,31 @@ const SETTINGS: readonly string[] = [
   'procfile',
 ] satisfies (keyof Layout)[];
 
-/** Null from an older agent. */
-export async function readLayout(context: Context): Promise<Layout | null> {
-  return await orAbsent(context.api.get(`/kith${await context.appPath('/layout')}`));
+export async function readLayout(context: Context): Promise<Layout> {
+  return context.api.get(`/kith${await context.appPath('/layout')}`);
 }
 
 /** @param pairs `NAME=VALUE`; an empty value resets the setting */
 export async function changeLayout(context: Context, pairs: readonly string[]): Promise<Layout> {
   if (pairs.length === 0) throw new UsageError(`Expected settings: ${SETTINGS.join(', ')}`);
   const body = Object.fromEntries(pairs.map(parsePair));
-  const layout = await orAbsent(context.api.patch(`/kith${await context.appPath('/layout')}`, body));
-  if (layout !== null) return layout;
-  // Fails if it is the app that does not exist.
-  await context.api.get(await context.appPath());
-  throw new CliError('This agent is too old to build a folder of a repository', {
-    hint: 'Upgrade the cluster first',
-  });
+  return context.api.patch(`/kith${await context.appPath('/layout')}`, body);
 }
 
 /** @returns whether the app had another folder */
 export async function changeFolder(context: Context, folder: string): Promise<boolean> {
   const before = await readLayout(context);
   const after = await changeLayout(context, [`folder=${folder}`]);
-  return after.folder !== before?.folder;
+  return after.folder !== before.folder;
 }
 
-export function layoutFacts(layout: Layout | null): Readonly<Record<string, string | undefined>> {
+export function layoutFacts(layout: Layout): Readonly<Record<string, string | undefined>> {
   return {
-    Folder: layout?.folder ?? undefined,
-    Watch: layout?.watch.join(', ') || undefined,
-    Context: layout?.context ?? undefined,
-    Dockerfile: layout?.dockerfile ?? undefined,
-    Procfile: layout?.procfile ?? undefined,
+    Folder: layout.folder ?? undefined,
+    Watch: layout.watch.join(', ') || undefined,
+    Context: layout.context ?? undefined,
+    Dockerfile: layout.dockerfile ?? undefined,
+    Procfile: layout.procfile ?? undefined,
   };
 }
 
@@ -55,18 +47,18 @@ export function printChangedLayout({ screen }: Context, layout: Layout): void {
 }
 
 /** If `dir` is the app's folder in a git repository, returns the repository's root. Otherwise returns `dir`. */
-export function repositoryAround(dir: string, layout: Layout | null): string {
-  const end = `/${layout?.folder}`.replaceAll('/', sep);
+export function repositoryAround(dir: string, layout: Layout): string {
+  const end = `/${layout.folder}`.replaceAll('/', sep);
   const root = dir.slice(0, -end.length);
   const isInside =
-    layout?.folder != null && dir.endsWith(end) && existsSync(`${root}/.git`) && !existsSync(`${dir}/.git`);
+    layout.folder != null && dir.endsWith(end) && existsSync(`${root}/.git`) && !existsSync(`${dir}/.git`);
   return isInside ? root : dir;
 }
 
 /** Files that miss their volume are lost at the next restart. */
 export async function warnOfOtherHome(context: Context, mountPath: string): Promise<void> {
   const layout = await readLayout(context);
-  if (layout?.folder == null || layout.context === 'folder') return;
+  if (layout.folder == null || layout.context === 'folder') return;
   const home = `/app/${layout.folder}`;
   if (mountPath.startsWith('/app/') && !mountPath.startsWith(`${home}/`))
     context.screen.note(

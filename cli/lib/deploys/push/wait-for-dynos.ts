@@ -49,7 +49,6 @@ export async function waitForDynos(
   const watch = watchDynos(context, appPath, {
     type: flags.type,
     seconds: steadySecondsOf(context),
-    isPatient: false,
   });
   let [delayedMs, lookedAt] = [0, performance.now()];
   const told = new Set<string>();
@@ -98,7 +97,7 @@ export async function waitForDynos(
       isStrict: flags.strict,
       withinMs: deadline + delayedMs - performance.now(),
     });
-  // Older agents cannot tell, and a missing warning must not fail a deploy.
+  // A missing warning must not fail a deploy.
   const unkept = await api.get(`/kith${await context.appPath('/unkept-data')}`).catch(() => []);
   const lines = unkeptLines(unkept, await warnOfEndedData(context));
   if (lines.length > 0) screen.warn(lines.join('\n'));

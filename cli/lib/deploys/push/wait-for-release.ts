@@ -1,4 +1,4 @@
-/* The CLI's wait for the recorded outcome of a release. Only restarts and older agents need a look at the dynos instead. */
+/* The CLI's wait for the recorded outcome of a release. Only restarts need a look at the dynos instead. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReleaseResource } from '../../../../src/api/deploys/release.ts';
 import {
@@ -25,7 +25,7 @@ const BRIEF_MS = 90_000;
 const QUIET_MS = 3_000;
 
 type Wait = {
-  /** Fails unless the release is live or idle, even without `strict-deploys`. */
+  /** Fails unless the release is live or idle, even if it replaces no live release. */
   readonly isStrict?: boolean | undefined;
   /** The caller has seen the dynos stay up, so a recorded failure to start is out of date. */
   readonly hasStayedUp?: boolean;
@@ -34,7 +34,7 @@ type Wait = {
 
 /**
  * Waits for a release's outcome, and returns the release as it is then.
- * @throws CliError if `strict-deploys` fails the deploy. Other failures only warn, because scripts rely on the exit code
+ * @throws CliError if the release does not take over from the last live one. Other failures only warn
  */
 export async function waitForRelease(
   context: Context,
@@ -69,7 +69,7 @@ export async function waitForRelease(
   return verdict.release;
 }
 
-/** For a command that waits only where `strict-deploys` may fail it. */
+/** For a command that waits only if the release has yet to take over from a live one. */
 export async function waitIfStrict(context: Context, release: ReleaseResource): Promise<ReleaseResource> {
   const isKnown = release.outcome?.state !== 'pending';
   return release.undeployed === true || isKnown ? await waitForRelease(context, release) : release;
@@ -121,7 +121,7 @@ export async function explainVerdict({ api, screen }: Context, verdict: Verdict)
   const { app, id, label, status } = verdict.release;
   let cure: readonly string[] = [];
   if (verdict.tag === 'failed' && status !== 'failed') {
-    // The release's failure matters more than that of this request, which older agents do not know.
+    // The release's failure matters more than that of this request.
     const last = await api.get(`/kith/apps/${app.name}/releases/${id}/last-lines`).catch(() => null);
     const lines = last === null ? [] : describeLastLines(label, last);
     if (!screen.hasWayBack) cure = describeHint(verdict.release, last?.hint);

@@ -1,8 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { AppPath } from '../../../../src/api/client.ts';
 import type { ReleaseResource } from '../../../../src/api/deploys/release.ts';
-import { lookAtSteadiness, type SteadinessResource } from '../../../../src/api/deploys/steadiness.ts';
-import { STEADY_MS } from '../../../../src/outcomes/limits.ts';
+import type { SteadinessResource } from '../../../../src/api/deploys/steadiness.ts';
 import { orAbsent } from '../../api/or-absent.ts';
 import type { Context } from '../../line/context.ts';
 
@@ -13,25 +12,17 @@ type Wish = {
   readonly type?: string | undefined;
   /** How long the dynos must stay up. By default, the agent decides. */
   readonly seconds: number | undefined;
-  /** Only for older agents. See `SteadyGoal`. */
-  readonly isPatient: boolean;
 };
 
-/** Asks the agent whether an app is steady. For an older agent, applies the same rule here. */
-export function watchDynos({ api, world }: Context, path: AppPath, wish: Wish): DynoWatch {
-  const { type, seconds, isPatient } = wish;
+const NO_RELEASE: SteadinessResource = { state: 'steady', wanted: 0, ready: 0, is_settled: true, dynos: [] };
+
+/** Asks the agent whether an app is steady. */
+export function watchDynos({ api }: Context, path: AppPath, { type, seconds }: Wish): DynoWatch {
   const query = new URLSearchParams({ wait: randomUUID(), ...(type !== undefined && { type }) });
   if (seconds !== undefined) query.set('seconds', String(seconds));
-  const steadyMs = seconds === undefined ? STEADY_MS : seconds * 1_000;
-  const own = new Map();
   const ask: DynoWatch = async (release) => {
-    const said =
-      release &&
-      (await orAbsent(api.get(`/kith${path}/releases/${release.id}/steadiness?${query.toString()}`)));
-    if (said) return said;
-    const [formation, dynos] = await Promise.all([api.get(`${path}/formation`), api.get(`${path}/dynos`)]);
-    const sight = { release, formation, dynos, type, steadyMs, isPatient, wallMs: world.now() };
-    return lookAtSteadiness(own, sight, performance.now());
+    const seen = api.get(`/kith${path}/releases/${release?.id ?? 'current'}/steadiness?${query.toString()}`);
+    return release === undefined ? ((await orAbsent(seen)) ?? NO_RELEASE) : seen;
   };
   let wasPending = false;
   return async (release) => {

@@ -61,7 +61,7 @@ function mustBeChecked(images: readonly ImageUpdateResource[]): void {
     );
 }
 
-/** Needs no Compose file, so it also works for older projects, and keeps changes that were made by hand. */
+/** Needs no Compose file, so it also works for projects without kept files, and keeps changes that were made by hand. */
 async function pullAll(
   context: Context,
   info: UpdateInfoResource,

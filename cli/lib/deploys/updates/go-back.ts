@@ -7,25 +7,16 @@ import type { Context } from '../../line/context.ts';
 import { watchApps } from './guard-update.ts';
 import { ownersOf, settle, waitForJob, whenIdle } from './points.ts';
 
-/** The default is the target of an unfinished return, or else the point before the latest update. */
-export function choosePoint(
-  { name, points, unfinished, apps }: UpdateInfoResource,
-  id: string | undefined,
-): RestorePointResource {
-  const wanted = id ?? points.find((point) => point.id === unfinished)?.to ?? null;
-  const found = points.find((point) => (wanted === null ? point.reason === 'update' : point.id === wanted));
+function mustFindPoint({ name, points, apps }: UpdateInfoResource, id: string): RestorePointResource {
+  const found = points.find((point) => point.id === id);
   if (found !== undefined) return found;
-  throw new CliError(
-    `"${name}" has no restore point ${wanted === null ? 'from before an update' : `"${wanted}"`}`,
-    {
-      hint: `See \`kith updates -a ${apps.at(-1)?.name ?? name}\``,
-    },
-  );
+  throw new CliError(`"${name}" has no restore point "${id}"`, {
+    hint: `See \`kith updates -a ${apps.at(-1)?.name ?? name}\``,
+  });
 }
 
 /**
  * Brings back the images, file and data of a restore point, and waits until the apps stay up.
- * @param command the one that hints name
  * @returns the point that holds the replaced data
  */
 export async function goBack(
@@ -33,11 +24,10 @@ export async function goBack(
   app: string,
   id: string,
   backsUp: boolean,
-  command: 'rollback' | 'updates:undo' = 'rollback',
 ): Promise<string | null> {
   const { api, screen } = context;
   const before = await whenIdle(context, app);
-  const file = await oldFile(context, before, choosePoint(before, id));
+  const file = await oldFile(context, before, mustFindPoint(before, id));
   const job = await api.post(`/kith/apps/${app}/restore-points/${id}/returns`, {
     stay_stopped: file !== null,
     backup: backsUp,
@@ -56,7 +46,7 @@ export async function goBack(
     });
   const replaced = info.points.find((point) => point.id === info.unfinished);
   if (backsUp)
-    screen.note(`To return to the replaced data: kith ${command} ${replaced?.id ?? job.id} -a ${app}`);
+    screen.note(`To return to the replaced data: kith rollback ${replaced?.id ?? job.id} -a ${app}`);
   try {
     if (info.job?.stage !== 'succeeded')
       throw new CliError(`"${info.name}" stays stopped, because it was not fully restored: ${why}`, {

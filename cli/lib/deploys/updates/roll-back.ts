@@ -46,7 +46,7 @@ type Releases = {
 export async function rollBack(context: Context, wish: RollbackWish): Promise<void> {
   const { screen, world } = context;
   const app = await context.app();
-  // Code also rolls back through an older agent, which shows no restore points.
+  // Code must roll back even if the restore points cannot be read.
   const info = await readUpdates(context, app).catch((error: unknown) => {
     if (wish.data === 'restore') throw error;
     return null;

@@ -149,15 +149,9 @@ export const FEATURES: Readonly<Record<string, (owner: Owner) => Promise<void>>>
   async 'an unchecked release, and a checked rollback'(owner) {
     const live = (): Promise<void> =>
       owner.awaits('/apps/blog/releases/current', { outcome: { state: 'live' } });
-    await owner.runs(
-      'cluster:set check-releases=off save-before-updates=off strict-takeovers=off strict-builds=off patch-stacks=off',
-      'config:set MISTAKE=1 -a blog',
-    );
+    await owner.runs('cluster:set check-releases=off patch-stacks=off', 'config:set MISTAKE=1 -a blog');
     await live();
-    await owner.runs(
-      'cluster:set check-releases=on save-before-updates=on strict-takeovers=on strict-builds=on patch-stacks=on',
-      'rollback -a blog',
-    );
+    await owner.runs('cluster:set check-releases=on patch-stacks=on', 'rollback -a blog');
     await live();
   },
   async 'shorter logs'(owner) {

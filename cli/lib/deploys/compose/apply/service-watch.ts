@@ -32,7 +32,7 @@ export async function startWatch(
 ): Promise<ServiceWatch> {
   const path = `/apps/${service.app}` as const;
   const [release] = await newestReleases(context.api, path, 1);
-  const look = watchDynos(context, path, { seconds, isPatient: true });
+  const look = watchDynos(context, path, { seconds });
   return { ...service, ...(await look(release)), release, look, dynos: [], hasBeenUp: false };
 }
 
