@@ -62,10 +62,6 @@ export default defineCommand({
     const services = names.length === 0 ? kept : [...others, { type, names, ports }];
     const after = await api.put(path, { group, services, open, networks });
     const joins = networks !== undefined && networks.length > 0;
-    if ((open === true && after.open !== true) || (joins && after.networks === undefined))
-      throw new CliError('The names are set, but this agent is too old for --open and --network', {
-        hint: 'Upgrade the cluster first',
-      });
     if (joins) await warnOfNamesakes(context, after);
     if (screen.isJson) return screen.json(after);
     screen.line(`${screen.app(after.app.name)} is in the group ${screen.paint.cyan(group)}`);

@@ -1,7 +1,7 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { poll } from '../lib/api/poll.ts';
 import { describeStatus, showSetUp } from '../lib/deploys/push/repository.ts';
-import { changeFolder } from '../lib/deploys/push/layout.ts';
+import { changeLayout } from '../lib/deploys/push/layout.ts';
 
 const LOOK_MS = 60_000;
 
@@ -29,7 +29,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags, world } = context;
     const path = `/kith${await context.appPath('/repository')}` as const;
-    const isMoved = flags.folder !== undefined && (await changeFolder(context, flags.folder));
+    if (flags.folder !== undefined) await changeLayout(context, [`folder=${flags.folder}`]);
     const made = await screen.progress(`Connecting ${screen.app(await context.app())}`, () =>
       api.put(path, {
         url: args.url,
@@ -37,7 +37,6 @@ export default defineCommand({
         token: flags.token ?? null,
       }),
     );
-    let isStale = isMoved && made.deploy_requested !== true;
     // Do not wait if there is a deploy key: the repository is unreadable until the user adds it.
     const seen =
       made.deploy_key !== null
@@ -48,12 +47,6 @@ export default defineCommand({
               poll(
                 async () => {
                   const now = await api.get(path);
-                  // An older agent does not build a commit that the app already has, although that came from the old folder.
-                  if (isStale && (now.status === 'deployed' || now.outcome != null)) {
-                    isStale = false;
-                    await api.post(`${path}/deploys`);
-                    return null;
-                  }
                   return now.status === 'waiting' ? null : now;
                 },
                 {

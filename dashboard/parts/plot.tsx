@@ -22,7 +22,6 @@ export type Timeline = {
 type Props = {
   readonly title: string;
   readonly timeline: Timeline;
-  /** Older agents lack some series. */
   readonly lines: Readonly<Record<string, Series | undefined>>;
   /** The name of the line that is a limit. */
   readonly limit?: string;

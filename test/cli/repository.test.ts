@@ -35,19 +35,15 @@ test('repo:connect sends URL, branch and token, and prints the webhook', async (
   expect(stdout).toContain('URL:    http://peer/kith/webhooks/blog-id\n  Secret: s3cret');
 });
 
-test.each([
-  ['api', 1],
-  ['web', 0],
-])('repo:connect --folder %s rebuilds a commit of the folder web %i times', async (folder, builds) => {
+test('repo:connect --folder sets the folder before it connects', async () => {
   await using stub = await StubApi.start();
   stub
-    .on('GET /kith/apps/blog/layout', { folder: 'web' })
-    .on('PATCH /kith/apps/blog/layout', { folder })
+    .on('PATCH /kith/apps/blog/layout', { folder: 'api' })
     .on(`PUT ${PATH}`, { ...REPOSITORY, status: 'waiting' })
-    .on(`GET ${PATH}`, { ...REPOSITORY, status: 'deployed' })
-    .on(`POST ${PATH}/deploys`, { ...REPOSITORY, status: 'waiting' });
-  expect((await kith(stub, `repo:connect ${REPOSITORY.url} --folder ${folder}`)).status).toBe(0);
-  expect(stub.requests.filter(({ method }) => method === 'POST')).toHaveLength(builds);
+    .on(`GET ${PATH}`, { ...REPOSITORY, status: 'deployed' });
+  expect((await kith(stub, `repo:connect ${REPOSITORY.url} --folder api`)).status).toBe(0);
+  expect(stub.asked.slice(0, 2)).toEqual(['PATCH /kith/apps/blog/layout', `PUT ${PATH}`]);
+  expect(stub.sent('PATCH /kith/apps/blog/layout').body).toEqual({ folder: 'api' });
 });
 
 test('repo:connect prints the deploy key for an SSH URL and does not wait', async () => {

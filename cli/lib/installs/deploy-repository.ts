@@ -3,7 +3,7 @@ import type { RepositoryResource } from '../../../src/api/deploys/repository.ts'
 import { orAbsent } from '../api/or-absent.ts';
 import { poll } from '../api/poll.ts';
 import { printBuildOutput } from '../deploys/push/build-output.ts';
-import { changeFolder } from '../deploys/push/layout.ts';
+import { changeLayout } from '../deploys/push/layout.ts';
 import { DEPLOY_MS, describeStatus } from '../deploys/push/repository.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
@@ -17,7 +17,7 @@ export async function deployRepository(
   const app = await context.app();
   const path = `/kith/apps/${app}/repository` as const;
   const shown = new Set((await api.get(`/apps/${app}/builds`)).map(({ id }) => id));
-  if (folder !== undefined) await changeFolder(context, folder);
+  if (folder !== undefined) await changeLayout(context, [`folder=${folder}`]);
   const {
     deploy_key: key,
     status,

@@ -9,7 +9,7 @@ const GRACE_SECONDS = 5;
 
 /**
  * Requires the user to confirm a destructive action by repeating a name, with `--confirm` or at a prompt.
- * @param names the name to ask for, then others that count too: Heroku's commands and older scripts name the app
+ * @param names the name to ask for, then others that count too: Heroku's commands name the app
  * @param what a sentence that describes the action
  */
 export async function confirm(

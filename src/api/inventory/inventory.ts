@@ -25,7 +25,7 @@ import { visibleText } from '../../lib/text/visible-text.ts';
 import { unkeptDynos, unkeptName } from '../data/unkept.ts';
 import { withMoving } from '../../outcomes/declared-files.ts';
 
-/** Scripts and older clients read the app of every entry, so it is never null. */
+/** Scripts read the app of every entry, so it is never null. */
 export const NO_APP: AppRef = { id: '', name: '' };
 
 /** The data of all apps, and the host folders that none of them mounts. */

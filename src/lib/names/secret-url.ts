@@ -88,7 +88,7 @@ export function sealedIn(text: string): Uint8Array | null {
   return sealed === undefined ? null : new Uint8Array(Buffer.from(sealed, 'base64url'));
 }
 
-/** Inverse of `sealUrl`. URLs written by older agents are not sealed, and are returned unchanged. */
+/** Inverse of `sealUrl`. A stored URL that is not sealed is returned unchanged. */
 export function openUrl(text: string, open: (sealed: Uint8Array) => string): string {
   const parts = partsOf(text);
   const sealed = sealedIn(text);

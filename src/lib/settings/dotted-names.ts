@@ -1,5 +1,5 @@
 /**
- * Images read variables such as `discovery.type`, but older agents reject a release with such a key. So the config var
+ * Images read variables such as `discovery.type`, but a release cannot have such a key. So the config var
  * has an escaped name, `KITH_DOTTED_discovery_2Etype`, and an image's container gets the real one.
  */
 const PREFIX = 'KITH_DOTTED_';

@@ -2,8 +2,7 @@
  * Commands, entrypoints and health checks are stored in clear, and viewers see them. Their secret parts are kept in
  * config vars, and the words only refer to those. The agent fills them in, so the image needs no shell.
  *
- * Such words start with a mark. It keeps all other commands literal, and makes an older agent fail instead of passing
- * on a reference as the password: the mark is not a program, and a command that starts with it is not a JSON array.
+ * Such words start with a mark. It keeps all other commands literal.
  */
 import { PlatformError } from '../../errors.ts';
 

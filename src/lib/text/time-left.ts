@@ -20,7 +20,7 @@ export function secondsLeft({ doneBytes, totalBytes, elapsedMs, skippedBytes = 0
   return Math.ceil((((totalBytes - doneBytes) / bytes) * elapsedMs) / 1_000);
 }
 
-/** Follows a job's progress: `, about 3h 20m left`, or nothing. An older agent sends no figure. */
+/** Follows a job's progress: `, about 3h 20m left`, or nothing. */
 export function withTimeLeft(seconds: number | null | undefined): string {
   if (seconds === null || seconds === undefined) return '';
   return `, about ${(seconds < 3_600 ? formatDuration : preciseDuration)(seconds * 1_000)} left`;

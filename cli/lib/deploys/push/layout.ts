@@ -23,13 +23,6 @@ export async function changeLayout(context: Context, pairs: readonly string[]): 
   return context.api.patch(`/kith${await context.appPath('/layout')}`, body);
 }
 
-/** @returns whether the app had another folder */
-export async function changeFolder(context: Context, folder: string): Promise<boolean> {
-  const before = await readLayout(context);
-  const after = await changeLayout(context, [`folder=${folder}`]);
-  return after.folder !== before.folder;
-}
-
 export function layoutFacts(layout: Layout): Readonly<Record<string, string | undefined>> {
   return {
     Folder: layout.folder ?? undefined,
