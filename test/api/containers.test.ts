@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import { as, letIn, tokenFor } from './callers.ts';
 import { startApi } from './harness.ts';
 
@@ -47,15 +46,4 @@ test('rejects invalid settings and files', async () => {
     { files: Object.fromEntries([1, 2, 3, 4, 5].map((n) => [`/${n}`, file(120_000)])) },
   ];
   for (const change of changes) expect((await api.call('PATCH', WEB, change)).status).toBe(422);
-});
-
-test('settings can be removed but not added while a Docker host runs an older agent', async () => {
-  await using api = await startApi();
-  await api.deployedApp();
-  api.localPeer.statuses.push({
-    peer: api.localPeer.self,
-    facts: { format: 4, runtime: 'docker' },
-  } as PeerStatus);
-  expect((await api.call('PATCH', WEB, { port: 80 })).status).toBe(409);
-  expect((await api.call('PATCH', WEB, { port: null, root: false })).status).toBe(200);
 });

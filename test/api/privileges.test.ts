@@ -53,8 +53,6 @@ test('only an admin with a global token grants, and anyone who deploys revokes',
     expect((await api.call('PATCH', WEB, { privileges })).body).toMatchObject({ privileges });
     expect((await call('PATCH', WEB, { privileges: [] })).status).toBe(200);
   }
-  api.localPeer.announce({ runtime: 'docker', format: 9 });
-  expect((await api.call('PATCH', WEB, { privileges })).status).toBe(409);
 });
 
 test('others can only view an app that equals root, on every route', async () => {

@@ -92,15 +92,6 @@ test('errors stop a rolling replacement, and still fail the release', () => {
   expect([...stage.visited]).toEqual(['good 1']);
 });
 
-test('without the safeguard, a release with errors serves, and one that crashes is held back', () => {
-  const stage = new FallbackStage(1, { isStrict: false });
-  stage.ship('errors');
-  stage.reach('accepted');
-  stage.ship('crash');
-  stage.reach('held');
-  expect(stage.running()).toEqual(['web.1 errors 2', 'worker.1 errors 2']);
-});
-
 test.each(['crash', 'deaf', 'errors', 'worker'] as const)(
   'a release goes live once the cause of its flaw "%s" has gone',
   (flaw) => {

@@ -148,7 +148,7 @@ test('an office sends no image before its own apps run on it', () => {
   expect(wantedStacks(office.view).tag).toBe('stack');
 });
 
-test('the waves pass over an older site, and wait while the first site holds the image back', () => {
+test('the waves pass over a site that takes no stacks, and wait while the first site holds the image back', () => {
   const office = patched(3);
   stand(office, { proven: image('b') });
   const rollout = () => rolloutOf(office.view, 'stack');
@@ -234,7 +234,7 @@ test.each([
   },
 );
 
-test("an older office's image replaces only one that came with the app", () => {
+test('an image without a date replaces only one that came with the app', () => {
   const site = patched();
   const replaces = (own: string): boolean => {
     site.run({ type: 'stack.set', name: NAME, arch: KEY, blob: blobId(own), bytes: 1 });

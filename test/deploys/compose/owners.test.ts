@@ -135,12 +135,8 @@ test.each([
   expect((await api.call('GET', `/apps/${app}/config-vars`)).body).toEqual({});
 });
 
-test('seals values only if every Docker host can fill them in', async () => {
+test('seals the values in a command', async () => {
   expect((await kith('ann', UP)).stdout).toContain('config: set KITH_COMPOSE_ARG_PASSWORD');
-  api.localPeer.announce({ runtime: 'docker', format: 5 });
-  const ran = await kith('ann', UP);
-  expect(ran).toMatchObject({ ...refused('To seal them, upgrade Kith on'), status: 0 });
-  expect(ran.stdout).not.toContain('KITH_COMPOSE_ARG');
 });
 
 test("a member's --allow all skips an entry's optional privilege", async () => {

@@ -330,10 +330,9 @@ test('never undoes an update that has served', async () => {
   expect([running(), judge()]).toEqual(['["two"]', null]);
 });
 
-test("keeps an update after a day, on an older host, and after a user's release", async () => {
+test("keeps an update after a day and after a user's release", async () => {
   const verdict = await failingUpdate();
   expect(judge(hostWith({}), Date.now() + 2 * UPDATE_AGE_MS_MAX.undo)?.state).toBe('kept');
-  expect(judge(hostWith({}, 9))?.state).toBe('kept');
   await api.call('PATCH', '/apps/wiki/config-vars', { FIX: '1' });
   await saveTrial(api.localPeer, app().id, verdict);
   expect(running()).toBe('["two"]');

@@ -215,13 +215,6 @@ test('warns that a point leaves out a volume that nothing mounts', async () => {
   });
 });
 
-test('beside an older agent, an update prints the commands that undo it', async () => {
-  write({ type: 'volume.mount', app: app().id, volume, mount: null });
-  announce(14);
-  expect((await apply()).stderr).toMatch(/kith rollback v\d+ -a wiki/);
-  expect([pulls, app().restorePoints]).toEqual([1, undefined]);
-});
-
 test("gives up without a change if the data's host stays unreachable", async () => {
   await goBack(await update());
   api.localPeer.statuses.length = 0;
@@ -456,7 +449,7 @@ test('an owner whose link returns hears that the job is over before it restores'
   expect([data, isRunning()]).toEqual(['new', true]);
 });
 
-test('refuses without the backup, without rights, and with an older agent', async () => {
+test('refuses without the backup, and without rights', async () => {
   const before = await update();
   const bob = as(api, tokenFor(api, 'bob@example.com', { role: 'member' }));
   for (const permission of ['view', 'deploy', 'operate'] as const) {
@@ -468,8 +461,6 @@ test('refuses without the backup, without rights, and with an older agent', asyn
   archives.clear();
   announce();
   expect(JSON.stringify(await goBack(before))).toContain('No running host has the backup');
-  announce(14);
-  expect(JSON.stringify(await api.call('POST', POINTS, {}))).toContain('older agent');
   expect(isRunning()).toBe(true);
 });
 

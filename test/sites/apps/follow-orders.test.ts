@@ -1,7 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import type { AddonId, AttachmentId, JobId, VolumeId } from '../../../src/ids.ts';
 import type { Command } from '../../../src/ledger/command.ts';
-import { FORMAT_WITH_DYNO_DATA, FORMAT_WITH_SITE_REPAIRS } from '../../../src/ledger/format.ts';
 import { isChecked } from '../../../src/ledger/outcomes/must-answer.ts';
 import { currentRelease, currentSlug } from '../../../src/ledger/releases/current-release.ts';
 import { unitOf } from '../../../src/prng.ts';
@@ -421,11 +420,6 @@ test('a site that is linked again keeps its app', async () => {
 
 const EARLIER = appId(2);
 
-function withFormat(site: TestSite, format: number): TestSite {
-  site.peers = site.peers.map((each) => ({ ...each, facts: peerFacts(each.peer, { format }) }));
-  return site;
-}
-
 /** Runs an app that has the name of `newOffice`'s, and another id. */
 async function earlierSite(): Promise<{ site: TestSite; earlier: ReturnType<typeof orderOf> }> {
   const office = newOffice();
@@ -439,7 +433,7 @@ async function earlierSite(): Promise<{ site: TestSite; earlier: ReturnType<type
   office.run({ type: 'volume.ready', app, volume, by: office.id, copy: 'a'.repeat(16) });
   office.run({ type: 'volume.mount', app, volume, mount: { process: WEB, path: '/app/data' } });
   const earlier = { ...orderOf(office, { MODE: 'leeds', TILL_ID: '7' }), app: EARLIER };
-  const site = withFormat(new TestSite(), FORMAT_WITH_SITE_REPAIRS);
+  const site = new TestSite();
   await site.send(earlier).until('live');
   return { site, earlier };
 }
@@ -466,15 +460,14 @@ test.each(['first', 'second'])(
   },
 );
 
-test('no app is adopted while its office has it, or while a host is older', async () => {
+test('no app is adopted while its office has it', async () => {
   const { site, earlier } = await earlierSite();
   const order = orderOf(newOffice());
   expect(site.send(order, { ...earlier, name: 'renamed' }).report?.reason).toContain('has renamed');
   site.terms = { others: [EARLIER] };
   expect(site.send(order).report?.reason).toContain('has renamed');
   site.terms = {};
-  expect(withFormat(site, 19).send(order).report?.reason).toContain('upgrade Kith');
-  await withFormat(site, FORMAT_WITH_SITE_REPAIRS).until('live');
+  await site.send(order).until('live');
 });
 
 test('an app is adopted by its last name at the office', async () => {
@@ -495,7 +488,7 @@ test("an empty volume does not take the place of an adopted app's", async () => 
 });
 
 test("a site follows its office's check-releases", async () => {
-  const site = withFormat(new TestSite(), FORMAT_WITH_SITE_REPAIRS);
+  const site = new TestSite();
   for (const checks of [true, false]) {
     site.terms = { checks };
     await site.send(orderOf(newOffice())).until('live');
@@ -524,7 +517,7 @@ function officeWithKeptDatabase(): TestPeer {
 }
 
 test("a site's dynos and release commands get the link to a kept database", async () => {
-  const site = withFormat(new TestSite(), FORMAT_WITH_DYNO_DATA);
+  const site = new TestSite();
   await site.send(orderOf(officeWithKeptDatabase())).until('live');
   for (const type of [WEB, 'release']) {
     const volumes = oneOffVolumes(site.ledger.view, site.peers, { app: site.app, type, slug: null });
@@ -534,10 +527,7 @@ test("a site's dynos and release commands get the link to a kept database", asyn
 });
 
 test('a site says why it cannot link a kept database', async () => {
-  const older = withFormat(new TestSite(), FORMAT_WITH_DYNO_DATA - 1);
-  await older.send(orderOf(officeWithKeptDatabase())).until('failed');
-  expect(older.report?.reason).toContain('runs an older agent');
-  const site = withFormat(new TestSite(), FORMAT_WITH_DYNO_DATA);
+  const site = new TestSite();
   await site.send({ ...orderOf(newOffice()), volumes: ['data'] }).until('live');
   await site.send(orderOf(officeWithKeptDatabase())).until('failed');
   expect(site.report?.reason).toContain('"data" lacks the link "/app/a.db"');
@@ -627,7 +617,7 @@ test('a release that failed while its database was away gets its chance, and is 
 
 test("a strict office's site runs no old code on a volume unasked, and takes the cure outside its window", async () => {
   const office = furnish(newOffice());
-  const site = withFormat(new TestSite(), FORMAT_WITH_SITE_REPAIRS);
+  const site = new TestSite();
   site.terms = { strict: true };
   await site.send(orderOf(office)).until('live');
   const bad = withCode(orderOf(office), { web: 'false' });
