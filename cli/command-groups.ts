@@ -640,7 +640,7 @@ export const GROUPS: CommandGroups = {
   ],
 };
 
-/** Commands that no list shows. They keep their own help. Scripts use them, so none is ever removed. */
+/** Commands that only programs run, so no list shows them. They keep their own help. */
 export const HIDDEN: Summaries = {
   // Heroku needs this wait. Kith serves a domain at once.
   'domains:wait': 'wait until domains are served',

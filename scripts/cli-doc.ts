@@ -43,7 +43,7 @@ async function commandSection({ title, page, commands }: CommandSection): Promis
 async function commandRow([name, summary]: readonly [string, string]): Promise<readonly string[]> {
   const { args = {}, flags = {} } = await loadCommand(name);
   const own = Object.entries(flags)
-    .filter(([flag, spec]) => !SHARED.has(flag) && spec.isOld !== true)
+    .filter(([flag]) => !SHARED.has(flag))
     .map(([flag, spec]) => code(flagUsage(flag, spec).trim()));
   return [code(['kith', name, ...usageOf(args)].join(' ')), summary, own.join(' ')];
 }

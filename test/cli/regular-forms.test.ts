@@ -31,8 +31,7 @@ function* faultsOf(name: string, { args = {}, flags = {} }: Command): Generator<
   if ('peer' in args && !('peer' in flags)) yield 'lacks --peer';
   const takesOff = Object.values(args).some(({ summary = '' }) => /\bor off\b/.test(summary));
   if (takesOff && !('off' in flags)) yield 'lacks --off';
-  for (const [flag, { value, short, fills, isOld }] of Object.entries(flags)) {
-    if (isOld === true) continue;
+  for (const [flag, { value, short, fills }] of Object.entries(flags)) {
     if (IRREGULAR_FLAGS.includes(flag)) yield `--${flag} has a regular form`;
     if ((value === 'PEER' || value === 'HOST') && flag !== 'peer') yield `--${flag} must be --peer`;
     if (flag === 'to' && value === 'FILE') yield '--to must be --output';

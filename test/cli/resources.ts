@@ -17,6 +17,7 @@ export function appOf(overrides: Partial<AppResource> = {}): AppResource {
     ...app,
     ...times,
     web_url: 'http://blog.localhost:8001/',
+    best_url: overrides.web_url ?? 'http://blog.localhost:8001/',
     git_url: 'http://127.0.0.1:5001/blog.git',
     owner: user,
     region: { id: 'region-id', name: 'home' },

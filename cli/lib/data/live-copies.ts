@@ -60,7 +60,7 @@ export function awaitLiveCopy(
     const isPlaced = peer === undefined || peer === copy.peer?.id || peer === volume.peer.id;
     const isOlder = now - (copy.age_seconds ?? 0) * 1_000 - REPORT_MS < since;
     if (isPlaced && copy.age_seconds !== null && fault === null)
-      return !(isPreparing || isOlder) || now - incompleteAt > CONFIRM_MS_MAX ? volume : null;
+      return !(copy.prepares_failover || isOlder) || now - incompleteAt > CONFIRM_MS_MAX ? volume : null;
     incompleteAt = now;
     return null;
   };

@@ -107,7 +107,7 @@ export function commandHelp(name: string, command: Command, list: CommandList): 
       'ARGUMENTS',
       ...aligned(args.map(([arg, { summary }]) => [arg.toUpperCase(), summary ?? ''])),
     );
-  const flags = Object.entries(flagsOf(name, command)).filter(([, spec]) => spec.isOld !== true);
+  const flags = Object.entries(flagsOf(name, command));
   if (command.runRaw === undefined)
     lines.push('', 'FLAGS', ...aligned(flags.map(([flag, spec]) => [flagUsage(flag, spec), spec.summary])));
   if (command.examples !== undefined)

@@ -107,9 +107,7 @@ function mustNotConflict(
   given: readonly Pair[],
   args: Parsed['args'],
 ): void {
-  const single = given.flatMap(([flag, value]): readonly Pair[] =>
-    specs[flag]?.kind === 'list' ? [] : [[specs[flag]?.sameAs ?? flag, value]],
-  );
+  const single = given.filter(([flag]) => specs[flag]?.kind !== 'list');
   const [repeated] = conflictingKeys(single);
   if (repeated !== undefined) {
     const hint = command.endsFlags === true ? '. To pass a flag on, put `--` before the command' : '';

@@ -12,10 +12,6 @@ export type FlagSpec = {
   readonly summary: string;
   /** The argument that this flag can stand for. A boolean flag gives it its own name: `--off` means `off`. */
   readonly fills?: string;
-  /** The flag that has the same meaning. The parser rejects different values. */
-  readonly sameAs?: string;
-  /** An earlier spelling. It still works, but help omits it. */
-  readonly isOld?: boolean;
   /**
    * Whether a value is valid for this flag. Decides whether a flag after a remote command is Kith's: `-s` is Kith's
    * only if a dyno size follows. Without `takes`, the short form always belongs to the remote command.
