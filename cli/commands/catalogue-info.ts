@@ -1,5 +1,4 @@
 import { describeNeeds } from '../../src/api/entry-needs.ts';
-import { DEFAULT_SIZE, sizeOf } from '../../src/dyno-sizes.ts';
 import { AS_INSTALLED, memoryAdvice, planEntry, readEntry } from '../lib/deploys/catalogue/entries.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { describeQuestion } from '../lib/deploys/catalogue/questions.ts';
@@ -12,13 +11,10 @@ export default defineCommand({
       ...AS_INSTALLED,
       allows: ({ kind }) => !entry.optional.includes(kind),
     });
-    const sized = planEntry(entry).services;
-    const apps = services.map(({ service, app, source, ports, volumes, config, settings }, index) => ({
+    const apps = services.map(({ service, app, source, ports, volumes, config, settings }) => ({
       name: app,
       image: source.tag === 'image' ? source.image : '',
       reserved_mib: settings.reserved_mib ?? 0,
-      // The quota in a cluster with older agents.
-      memory_mib: sizeOf(sized[index]?.size ?? DEFAULT_SIZE.name).memoryMiB,
       ports,
       volumes: volumes.map(({ name, path }) => `${name}:${path}`),
       cache_folders: entry.cache_folders[service] ?? [],

@@ -15,6 +15,8 @@ const REPOSITORY: RepositoryResource = {
   commit: 'a'.repeat(40),
   reason: null,
   status_error: null,
+  outcome: null,
+  skip_ci: true,
   user: { email: 'ada@example.com' },
   created_at: '2026-01-02T03:04:05.000Z',
   updated_at: '2026-01-02T03:04:05.000Z',

@@ -78,6 +78,7 @@ export function releaseOf(version: number, overrides: Partial<ReleaseResource> =
     label: `v${version}`,
     description: `Deploy ${version}`,
     status: 'succeeded',
+    outcome: null,
     current: false,
     user,
     app,

@@ -11,8 +11,7 @@ const NAME_LENGTH_MAX = 30;
 export type ReviewConfigResource = {
   readonly pipeline: { readonly id: string };
   readonly pipeline_uuid: string;
-  /** Absent before format 22. */
-  readonly pipeline_id?: string;
+  readonly pipeline_id: string;
   readonly repo: { readonly id: null };
   readonly automatic_review_apps: boolean;
   readonly wait_for_ci: boolean;

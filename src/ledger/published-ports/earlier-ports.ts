@@ -5,7 +5,7 @@ import { ignoresRules } from './port-access.ts';
 import { portClaims } from './port-claims.ts';
 import { AS_APP, EVERYONE, type PublishedPort } from './published-types.ts';
 
-/** The inside ports that the catalogue makes public, by the last part of the image's name. */
+/** By the last part of the image's name, the inside ports that the catalogue made public at format 24. It never grows. */
 const PUBLIC_PORTS: ReadonlyMap<string, number> = new Map([
   ['gitea', 22],
   ['minecraft-server', 25_565],

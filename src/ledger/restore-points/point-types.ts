@@ -70,7 +70,7 @@ export type PointJob = PointHead & {
   readonly isUnattended?: true;
   /** A failed automatic update restores only this data, and rolls back its release itself. */
   readonly only?: readonly DataId[];
-  /** The apps that serve the job's databases, whose URLs are sealed. Absent from older agents. */
+  /** The apps that serve the job's databases, whose URLs are sealed. A stored job may lack them. */
   readonly servers?: readonly AppId[];
   /** The peer that was asked for the job. */
   readonly peer?: PeerId;

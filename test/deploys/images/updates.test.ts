@@ -280,12 +280,12 @@ test('protects a reused layer from garbage collection', async () => {
 });
 
 /** This host, with one dyno of the current release. */
-function hostWith(dyno: object, format = FORMAT): PeerStatus {
+function hostWith(dyno: object): PeerStatus {
   const [own] = api.localPeer.peers();
   const base = { app: app().id, release: app().current, type: 'web', index: 1, since: 0, phase: 'crashed' };
   return {
     ...own,
-    facts: { ...own?.facts, format, dynos: [{ ...base, crashes: 8, ...dyno }] },
+    facts: { ...own?.facts, dynos: [{ ...base, crashes: 8, ...dyno }] },
   } as unknown as PeerStatus;
 }
 

@@ -68,9 +68,9 @@ beforeEach(async () => {
 });
 afterEach(() => api[Symbol.asyncDispose]());
 
-function announce(format = FORMAT): void {
+function announce(): void {
   api.localPeer.statuses.length = 0;
-  api.localPeer.announce({ format, blobs: [...archives.keys()] });
+  api.localPeer.announce({ blobs: [...archives.keys()] });
 }
 
 function install(version: string): void {
