@@ -152,11 +152,7 @@ function* planCopy(
   if (hasCopy(owned) && !switches && peer === before) return;
   const texts = [
     ...(isOwn || peer === null ? [] : [`gets a live copy on ${peerRef(view, peer).name}`]),
-    ...(switches
-      ? [
-          `${isAuto ? 'gets' : 'loses'} automatic failover${restarts ? ', which restarts its dynos once' : ''}`,
-        ]
-      : []),
+    ...(switches ? [`${isAuto ? 'gets' : 'loses'} automatic failover`] : []),
   ];
   yield change(
     owned,
