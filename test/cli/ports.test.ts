@@ -22,6 +22,7 @@ function kith(stub: StubApi, line: string): Promise<Ran> {
 test('ports lists the internal ports of one app or all apps', async () => {
   await using stub = await StubApi.start();
   stub.on(`GET ${AT}`, [PORT]).on('GET /kith/ports', []);
+  stub.on('GET /kith/apps/blog/published-ports', []).on('GET /kith/published-ports', []);
   expect((await kith(stub, 'ports')).stdout).toBe(
     'APP   TYPE  ADDRESS              DYNOS UP\n' +
       '────  ────  ───────────────────  ────────\n' +

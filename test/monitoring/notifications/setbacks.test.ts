@@ -100,7 +100,9 @@ test("keeps one alarm for an app's image when its settings change", () => {
 test('the doctor gets the failing work of a host whose full check does not answer', async () => {
   const mesh = new MemoryMesh();
   const [ash, birch] = [mesh.peer('ash'), mesh.peer('birch')];
-  const problems = [{ id: 'work_failing', severity: 'warning', message: 'No luck', hint: '' }] as const;
+  const problems = [
+    { id: 'work_failing', severity: 'warning', what: 'No luck', message: 'No luck', hint: '' },
+  ] as const;
   serveExaminations(birch, async ({ isRoutine }) => {
     if (isRoutine === true) return problems;
     throw new PlatformError('timeout', 'Too slow');
