@@ -50,7 +50,7 @@ function Setting({ name, isOn }: { readonly name: ClusterSetting; readonly isOn:
     <div class="card stack">
       <div class="row spread">
         <h3>
-          {title} <Badge tone={isOn ? 'good' : 'plain'}>{isOn ? 'On' : 'Off'}</Badge>
+          {title} <Badge state={isOn ? 'on' : 'off'} />
         </h3>
         <DialogButton title={`${label} ${title.toLowerCase()}`} action={{ name: label, run }}>
           <p>{isOn ? off : on}</p>
