@@ -262,6 +262,8 @@ export interface Runtime extends AsyncDisposable {
    * `router`. Idempotent; the latest call wins. Rejects with `unavailable` on failure, and the caller should retry.
    */
   allowPorts(numbers: readonly number[], router?: readonly RouterPort[]): Promise<void>;
+  /** Whether a sidecar that needs no tunnel has seen one in this dyno's network. Absent without sidecars. */
+  hasUnaskedTunnel?(lender: DynoId): Promise<boolean>;
   /** Lets dynos connect to the agent's API. Absent if nothing keeps them from it. */
   allowApi?(place: { readonly host: string; readonly port: number }): void;
   /**

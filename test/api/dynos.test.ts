@@ -221,7 +221,6 @@ test('lists, enables and disables app features, and rejects unknown ones', async
 test('removing a disk stops the dynos that had it, if a user regains rights', async () => {
   await using api = await startApi();
   const app = await api.deployedApp('blog');
-  await api.call('PATCH', '/kith/cluster', { safeguards: { 'strict-root': true } });
   api.localPeer.announce({ format: FORMAT, dynos: [webDyno(api, app, 1)] });
   const stoppedBy = async (type: string) => {
     const path = `/kith/apps/blog/formation/${type}/pin`;

@@ -140,9 +140,6 @@ test('joining returns the cluster', async () => {
 test('doctor reports no problems for a healthy cluster', async () => {
   await using api = await startApi();
   api.localPeer.announce();
-  // The harness founds a cluster without safeguards, as the first version did.
-  const { steps } = (await api.call('GET', '/kith/upgrade/steps')).body as { steps: { id: string }[] };
-  await api.call('POST', '/kith/upgrade/steps/actions/decline', { steps: steps.map(({ id }) => id) });
   expect((await api.call('GET', '/kith/doctor')).body).toMatchObject({
     problems: [],
     quarantined: [],

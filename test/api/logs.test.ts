@@ -48,10 +48,6 @@ test("shows a database server's output only to users who can reach its databases
   expect(await read()).toContain('(Tom)');
 
   await api.call('PATCH', '/apps/blog/config-vars', { KITH_PROVIDER: 'kith-postgresql' });
-  // An upgraded cluster lacks the safeguard.
-  expect(await read()).toContain('(Tom)');
-  api.localPeer.announce({ format: FORMAT });
-  await api.call('PATCH', '/kith/cluster', { safeguards: { 'hide-server-logs': true } });
   const leaving = new AbortController();
   const tail = await Tail.open(await open(true), leaving.signal);
   await tail.until('Restarting');

@@ -15,7 +15,6 @@ import { peerIdOf } from '../../src/ledger/signing.ts';
 const WEB = '/kith/apps/blog/containers/web';
 const BOB = 'bob@example.com';
 const NICE = { kind: 'capability', name: 'SYS_NICE' };
-const STRICT = { safeguards: { 'strict-root': true } };
 const ROOT = { privileges: [{ kind: 'privileged' }] };
 
 /** Bob has every permission on the app. */
@@ -204,30 +203,20 @@ test('the doctor names users who can write to its host folder through another ap
   });
 });
 
-test('a disk locks an app only with strict-root, and the doctor names it', async () => {
+test('a disk locks an app, and the doctor names it', async () => {
   await using stage = await setUp();
   const { api, bob } = stage;
   const pin = (device: string) =>
     api.call('PUT', '/kith/apps/blog/formation/web/pin', { peer: '~', devices: [device] });
   const change = async () => (await bob('PATCH', '/apps/blog/config-vars', { A: 'b' })).status;
-  expect((await pin('/dev/sda')).body).toMatchObject({
-    warnings: [expect.stringContaining('strict-root=on')],
-  });
-  expect(privilegeProblems(api.localPeer.view())).toMatchObject([
-    { id: 'device_equals_root', severity: 'warning', remedy: { safeguard: 'strict-root' } },
-  ]);
-  await api.call('POST', '/kith/upgrade/steps/actions/decline', { steps: ['strict-root'] });
-  const [declined] = privilegeProblems(api.localPeer.view());
-  expect(declined?.severity).toBe('warning');
-  expect(JSON.stringify(declined)).not.toContain('strict-root');
-  expect(await change()).toBe(200);
-  await api.call('PATCH', '/kith/cluster', STRICT);
+  expect((await pin('/dev/sda')).body).toHaveProperty('warnings');
+  expect(privilegeProblems(api.localPeer.view())).toMatchObject([{ id: 'device_equals_root' }]);
   expect(await change()).toBe(403);
   expect((await pin('/dev/ttyUSB0')).body).not.toHaveProperty('warnings');
   expect(await change()).toBe(200);
 });
 
-test('strict-root locks every app in a chain of writers, but no reader', async () => {
+test('root locks every app in a chain of writers, but no reader', async () => {
   await using stage = await setUp();
   const { api, bob } = stage;
   const names = ['owner', 'guest', 'distant', 'reader'];
@@ -253,8 +242,6 @@ test('strict-root locks every app in a chain of writers, but no reader', async (
   await share('distant', 'guest', true);
   const { body } = await share('owner', 'blog', true);
   expect(body).toHaveProperty('warnings.length', 3);
-  expect(await statuses()).toEqual([200, 200, 200, 200]);
-  await api.call('PATCH', '/kith/cluster', STRICT);
   expect(await statuses()).toEqual([403, 403, 403, 200]);
   for (const action of ['files', 'restore'])
     expect((await bob('PUT', `/kith/apps/owner/volumes/data/${action}`)).status).toBe(403);

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { certificateDuties } from '../../src/ledger/domains/certificate-duties.ts';
 import { as, tokenFor } from './callers.ts';
 import { startApi, type Answer, type Harness } from './harness.ts';
 
@@ -26,10 +25,6 @@ async function stage(api: Harness): Promise<Stage> {
   return { bob, add };
 }
 
-function turnOn(api: Harness): Promise<Answer> {
-  return api.call('PATCH', '/kith/cluster', { safeguards: { 'reserve-names': true } });
-}
-
 function enable(api: Harness, domain: string): Promise<Answer> {
   return api.call('PUT', '/kith/https', { domain });
 }
@@ -45,7 +40,6 @@ async function problems(api: Harness): Promise<string> {
 test("a member gets free names under the cluster domain, but not the dashboard's, a wildcard or another app's", async () => {
   await using api = await startApi();
   const { add } = await stage(api);
-  await turnOn(api);
   await enable(api, 'home.example.com');
   const reserved = [
     'KITH.home',
@@ -70,7 +64,6 @@ test.each([
 ])("an app's name cannot take a reserved name or another app's domain under %s", async (_, hostDomain) => {
   await using api = await startApi({ hostDomain });
   const { bob, add } = await stage(api);
-  await turnOn(api);
   if (hostDomain === null) await enable(api, 'home.lan');
   await api.call('POST', '/apps/blog/domains', { hostname: 'vault.home.lan' });
   for (const name of ['kith', 'vault']) {
@@ -90,7 +83,6 @@ test.each([
 test("the DNS hook's zones need a delegation, which ends with its user", async () => {
   await using api = await startApi();
   const { bob, add } = await stage(api);
-  await turnOn(api);
   setHook(api, 'example.com');
   await enable(api, 'home.example.com');
   expect(await add('mail.example.com', 'store.home.example.com', 'api.shop.home.example.com')).toEqual([
@@ -123,7 +115,6 @@ test("the DNS hook's zones need a delegation, which ends with its user", async (
 test('names that a member took in advance stop https:enable and the DNS hook, even after a transfer to an admin', async () => {
   await using api = await startApi();
   const { bob, add } = await stage(api);
-  await turnOn(api);
   expect(await add('kith.home.lan', 'mail.example.com')).toEqual([201, 201]);
   await bob('POST', '/account/app-transfers', { app: 'shop', recipient: BY.user });
   expect(await enable(api, 'home.lan')).toMatchObject({
@@ -137,42 +128,16 @@ test('names that a member took in advance stop https:enable and the DNS hook, ev
   setHook(api, 'example.com');
 });
 
-test('an upgraded cluster keeps its rule until an admin switches, and then keeps serving but stops ordering', async () => {
+test('a rule can be turned on but not off, and a setting both', async () => {
   await using api = await startApi();
-  const { bob, add } = await stage(api);
+  const set = async (body: object) => (await api.call('PATCH', '/kith/cluster', body)).status;
+  expect(await set({ safeguards: { other: true } })).toBe(422);
+  expect(await set({ safeguards: { 'reserve-names': false, 'patch-stacks': false } })).toBe(422);
+  expect(await set({ safeguards: { 'reserve-names': true, 'local-names': false } })).toBe(200);
+  expect(await set({ settings: { 'private-names': false } })).toBe(200);
+  const settings = { 'private-names': false, 'local-names': false, 'patch-stacks': true };
   expect((await api.call('GET', '/kith/cluster')).body).toMatchObject({
-    safeguards: { 'reserve-names': false },
+    settings,
+    safeguards: { ...settings, 'reserve-names': true },
   });
-  const acme = {
-    directory: 'https://ca.example.com/directory',
-    email: null,
-    ca: null,
-    key: Buffer.from('key'),
-  };
-  api.localPeer.write({ type: 'acme.set', ...acme }, BY);
-  setHook(api, 'example.com');
-  await enable(api, 'home.lan');
-  expect(await add('kith.home.lan', 'mail.example.com')).toEqual([201, 201]);
-  await bob('POST', '/apps/shop/acm');
-  expect(certificateDuties(api.localPeer.view())).toHaveLength(2);
-  expect(await problems(api)).toMatch(/kith\.home\.lan.*mail\.example\.com.*reserve-names=on/);
-  await turnOn(api);
-  expect(await add('www.example.com')).toEqual([403]);
-  expect(api.localPeer.view().domains.size).toBe(2);
-  expect(certificateDuties(api.localPeer.view())).toMatchObject([
-    { key: expect.stringContaining('kith.home.lan') },
-  ]);
-  expect((await bob('GET', '/apps/shop/domains/mail.example.com')).body).toMatchObject({
-    acm_status: 'failed',
-  });
-  await api.call('POST', '/kith/zones', { name: 'mail.example.com', user: BOB });
-  expect(certificateDuties(api.localPeer.view())).toHaveLength(2);
-  expect(await problems(api)).not.toContain('mail.example.com');
-});
-
-test('rejects unknown safeguards, and turning one on while an agent is older', async () => {
-  await using api = await startApi();
-  expect((await api.call('PATCH', '/kith/cluster', { safeguards: { other: true } })).status).toBe(422);
-  api.localPeer.announce({ format: 5 });
-  expect((await turnOn(api)).status).toBe(409);
 });

@@ -173,7 +173,7 @@ test('an update of a stack without an image points to the other images', async (
   expect(JSON.stringify(body)).toMatch(/Cannot update heroku-24.*`kith stack:update`/);
 });
 
-test('upgrade:finish warns that a named safeguard stays off', async () => {
+test('upgrade:finish warns that a named setting stays off', async () => {
   await using api = await withDebian13();
   const env = { KITH_HOST: api.url, KITH_TOKEN: tokenFor(api, 'ann@example.com') };
   const warningWhen = async (state: string) => {

@@ -46,7 +46,7 @@ test('finds plain text with its context, and says how far back it saw if it find
   const line = String(JSON.parse((await kith('logs --grep error --json')).stdout));
   const [time] = line.split(' ');
   expect((await kith(`logs --since ${time} --until ${time}`)).stdout).toBe(`${line}\n`);
-  const stderr = expect.stringMatching(/No lines match[^]*reaches back to[^]*week-of-logs=on/);
+  const stderr = expect.stringMatching(/No lines match[^]*reaches back to[^]*keep lines for/);
   expect(await kith('logs --grep .*')).toEqual({ status: 0, stdout: '', stderr });
   expect((await api.call('GET', '/kith/apps/blog/logs?context=1')).status).toBe(422);
   for (const flags of ['-C 1', '--tail --until 1h', '--since soon', '--grep a -C 101'])
@@ -84,13 +84,12 @@ test('says so if a process has no recent lines, and the search for earlier ones 
   expect(await kith('logs --dyno worker')).toEqual({ status: 0, stdout: '', stderr });
 });
 
-test('an admin can shorten the week, which counts only with the safeguard', async () => {
+test('an admin can shorten the week', async () => {
   await using api = await startApi();
   const { kith } = await blogOf(api);
-  api.localPeer.announce({ format: FORMAT });
-  expect((await kith('cluster:set log-retention=2d')).stderr).toContain('no effect');
-  expect(logRetentionMs(api.localPeer.view())).toBeNull();
-  await kith('cluster:set week-of-logs=on');
+  expect((await kith('cluster:set log-retention=2d week-of-logs=on')).status).toBe(0);
+  expect((await kith('cluster:set week-of-logs=off')).stderr).toContain('log-retention=1d');
+  expect((await kith('upgrade:finish week-of-logs separate-redis:old --confirm upgrade')).status).toBe(0);
   for (const value of ['8d', '0h', '3'])
     expect((await kith(`cluster:set log-retention=${value}`)).status).toBe(2);
   expect(logRetentionMs(api.localPeer.view())).toBe(2 * 86_400_000);

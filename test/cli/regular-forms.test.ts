@@ -7,7 +7,7 @@ import type { Command } from '../../cli/lib/line/command.ts';
 import { confirm } from '../../cli/lib/line/confirm.ts';
 import { parseArgs } from '../../cli/lib/line/parse-args.ts';
 import { processWorld } from '../../cli/lib/line/world.ts';
-import { SAFEGUARDS } from '../../src/ledger/settings/setting-types.ts';
+import { CLUSTER_SETTINGS } from '../../src/ledger/settings/setting-types.ts';
 import { runKith } from './run-kith.ts';
 
 /** Heroku's commands keep Heroku's form. */
@@ -88,10 +88,10 @@ test('no command is listed twice, or both listed and hidden', () => {
   expect(names).toEqual([...new Set(names)]);
 });
 
-test('the help of cluster:set leads to a page that explains every safeguard', async () => {
+test('the help of cluster:set leads to a page that explains every setting', async () => {
   const { details = '' } = await load('cluster:set');
   const page = readFileSync(new URL(`../../${/docs\S+\.md/.exec(details)?.[0]}`, import.meta.url), 'utf8');
-  expect(SAFEGUARDS.filter((name) => !page.includes(`| [\`${name}\`]`))).toEqual([]);
+  expect(CLUSTER_SETTINGS.filter((name) => !page.includes(`| [\`${name}\`]`))).toEqual([]);
 });
 
 test('every alias leads to a command that takes its flags', async () => {

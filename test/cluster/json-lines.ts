@@ -182,7 +182,7 @@ export const JSON_LINES: readonly string[] = [
   'stack:set heroku-24',
   'networks:allow 127.0.0.2',
   'networks',
-  'cluster:set reserve-names=on',
+  'cluster:set private-names=on',
   'sites:add leeds',
   'sites:deploy --kith --first leeds',
   'sites',

@@ -43,10 +43,10 @@ async function expectFresh(box: Peer) {
   expect(secretsOf(box).filter((secret) => cardSecrets.includes(secret))).toEqual([]);
 }
 
-test('a copied card takes fresh keys with the invite in its settings, and keeps the safeguards', async () => {
+test('a copied card takes fresh keys with the invite in its settings, and keeps the settings', async () => {
   await card.start();
   await card.kith(['dashboard']);
-  await card.call('/kith/cluster', { method: 'PATCH', body: '{"safeguards":{"strict-root":false}}' });
+  await card.call('/kith/cluster', { method: 'PATCH', body: '{"settings":{"check-releases":false}}' });
   original = await clusterOf(card);
   cardSecrets = secretsOf(card);
   await card.stop();
@@ -55,7 +55,7 @@ test('a copied card takes fresh keys with the invite in its settings, and keeps 
   await leeds.start({ args: ['--join', await siteInvite(office, 'leeds')] });
   await siteWhen(office, 'leeds');
   await expectFresh(leeds);
-  expect((await clusterOf(leeds)).safeguards).toEqual(original.safeguards);
+  expect((await clusterOf(leeds)).settings).toEqual(original.settings);
 });
 
 test('the original takes fresh keys with `kith join`, and keeps its ports', async () => {

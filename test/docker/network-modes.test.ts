@@ -119,9 +119,12 @@ test('a sidecar waits for the tunnel of a VPN whose health check passed too earl
   const waiting = start(route, SIDECAR, { lender });
   const direct = await start(route, { ...SIDECAR, needsTunnel: false }, { lender });
   expect((await linesOf(direct)).join()).toContain('eth0');
+  await start('sleep 60', { ...SIDECAR, needsTunnel: false }, { lender });
+  expect(await stage.runtime.hasUnaskedTunnel?.(vpn)).toBe(false);
   const id = await stage.engine.docker('ps', '-qf', `label=kith.dyno=${vpn}`);
   await stage.engine.docker('exec', id.trim(), 'sh', '-c', 'mkdir -p /tmp; : > /tmp/go');
   expect((await linesOf(await waiting)).join()).toContain('tun0');
+  await expect.poll(() => stage.runtime.hasUnaskedTunnel?.(vpn), { timeout: 10_000 }).toBe(true);
 });
 
 test('a sidecar does not start if a route of its tunnel cannot be guarded', async () => {

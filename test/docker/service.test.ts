@@ -125,7 +125,7 @@ test('on a rented server, a new install is private, and names the tunnel, the fi
   expect(JSON.parse(await host.sh('kith cluster --json'))).toMatchObject({
     home: [],
     public_api: false,
-    safeguards: { 'local-names': false },
+    settings: { 'local-names': false },
   });
   await host.sh('sudo kith service:install --public-api on');
   expect(await host.sh('sudo kith service:install --json')).toContain(

@@ -24,6 +24,8 @@ import { createSigner } from '../../src/ledger/signing.ts';
 import type { Signer } from '../../src/ledger/signing.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { heirId } from '../../src/ledger/apps/trash/heirs.ts';
+import { headsOf } from '../../src/ledger/register.ts';
+import type { Rule } from '../../src/ledger/settings/setting-types.ts';
 
 export const CLUSTER = 'c'.repeat(26) as ClusterId;
 export const WEB = 'web' as ProcessType;
@@ -197,6 +199,26 @@ export function cluster(count: number): TestPeer[] {
   sync(...peers);
   return peers;
 }
+
+/** Like `cluster`, as an agent founded it that knew only these settings and rules. */
+export function oldCluster(count: number, known?: readonly string[]): TestPeer[] {
+  const peers = Array.from({ length: count }, (_, n) => new TestPeer(n));
+  const [founder, ...guests] = peers as [TestPeer, ...TestPeer[]];
+  const ca = { caCert: 'cert', caKey: sealed('ca key') };
+  founder.write({ kind: 'cluster.found', name: 'home', ...ca, ...(known && { safeguards: known }) });
+  founder.write({ kind: 'key.rotate', key: 'k1' });
+  for (const [n, { id }] of guests.entries())
+    founder.run({ type: 'member.admit', peer: id, invite: null, name: `peer-${n + 1}` });
+  sync(...peers);
+  return peers;
+}
+
+/** What `cluster:set NAME=off` wrote up to format 23. */
+export function turnOffRule(peer: TestPeer, name: Rule): void {
+  peer.write({ kind: 'safeguard.set', name, isOn: false }, headsOf(peer.fold.state.settings.get(name)));
+}
+
+export const MIGRATE = { type: 'settings.migrate', inReserve: [], hostDomain: null, isAtHome: true } as const;
 
 export function createApp(n = 1, name = 'blog'): Command {
   return { type: 'app.create', app: appId(n), name, fallbackName: 'quiet-fog-1' };

@@ -54,7 +54,7 @@ export type Happening =
         | 'close network'
         | 'add zone'
         | 'remove zone'
-        | 'switch safeguard'
+        | 'switch setting'
         | AccessHappening
         | AcmHappening
         | AddonHappening
@@ -144,7 +144,7 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
           'close network',
           'add zone',
           'remove zone',
-          'switch safeguard',
+          'switch setting',
           'create',
         ] as const),
       ),
@@ -301,8 +301,8 @@ function happen(peers: readonly TestPeer[], peer: TestPeer, n: number, what: Hap
     case 'remove zone':
       peer.try({ type: 'zone.set', zone: 'example.org', user: null, isSet: what.do === 'add zone' });
       return;
-    case 'switch safeguard':
-      peer.try({ type: 'settings.set', changes: { 'end-links': !peer.view.safeguards.has('end-links') } });
+    case 'switch setting':
+      peer.try({ type: 'settings.set', changes: { 'local-names': !peer.view.settings.has('local-names') } });
       return;
     case 'unknown':
       peer.write({ kind: 'app.sing' });

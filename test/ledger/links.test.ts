@@ -2,18 +2,15 @@ import { expect, test } from 'vitest';
 import type { PipelineId, ProcessType, VolumeId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { groupsOf } from '../../src/ledger/groups/groups-of.ts';
-import { SAFEGUARDS } from '../../src/ledger/settings/setting-types.ts';
 import type { Permission } from '../../src/rights.ts';
 import { attach, createAddon, settleAddon } from './addon-builders.ts';
 import { appId, clusterWithApp, createApp, deploy, sealed, sync, TestPeer } from './builders.ts';
 import { linkProblems } from '../../src/monitoring/problems/checks/access.ts';
-import { safeguardProblems } from '../../src/hosts/upgrades/safeguard-steps.ts';
 
 const [ADA, BOB] = ['ada@example.com', 'bob@example.com'];
 const PIPELINE = appId(50) as string as PipelineId;
 const VOLUME = appId(51) as string as VolumeId;
 const ALL = ['group', 'share', 'attachment', 'pipeline'];
-const END_LINKS: Command = { type: 'settings.set', changes: { 'end-links': true } };
 
 function access(n: number, user: string, permissions: readonly Permission[] | null): Command {
   return { type: 'collaborator.set', app: appId(n), user, permissions };
@@ -25,9 +22,8 @@ function join(n: number, name = `name-${n}`): Command {
 }
 
 /** Bob collaborates on Ada's app 1, and links his app 2 to it in every way. */
-function linked(isOn = true): TestPeer {
+function linked(): TestPeer {
   const [peer] = clusterWithApp(1) as [TestPeer];
-  if (isOn) peer.run(END_LINKS);
   peer.run(createApp(2, 'bobs'), { user: BOB });
   peer.run(access(1, BOB, ['deploy', 'operate']));
   peer.run({ type: 'pipeline.set', pipeline: PIPELINE, name: 'site' });
@@ -78,11 +74,10 @@ test('add-ons are detached in one release that needs no release command', () => 
   expect(releases[0]?.op.body).toMatchObject({ config: { CACHE1_URL: null, CACHE2_URL: null } });
 });
 
-test('an upgraded cluster keeps the links and lists them, even after the switch', () => {
-  const peer = linked(false);
-  peer.run(access(1, BOB, null));
-  expect(safeguardProblems(peer.view, null)[0]?.hint).toContain('end-links=on');
-  peer.run(END_LINKS);
+test('links that an older version did not end stay, and are listed', () => {
+  const peer = linked();
+  const removal = peer.decide(access(1, BOB, null));
+  peer.append(removal.ok ? removal.drafts.filter(({ body }) => body.kind === 'collaborator.set') : []);
   peer.run(access(1, 'eve@example.com', ['view']));
   expect(linksOf(peer)).toEqual(ALL);
   expect(linkProblems(peer.view).map(({ hint }) => /`kith (.*)`/.exec(hint)?.[1])).toEqual([
@@ -125,7 +120,6 @@ test("a guest's apps leave together, and a guest cannot push the group's owner o
 
 test('an app leaves the group of a collaborator whom its owner removes', () => {
   const [peer] = clusterWithApp(1) as [TestPeer];
-  peer.run(END_LINKS);
   peer.run(createApp(2, 'bobs'), { user: BOB });
   peer.run(access(1, BOB, ['operate']));
   peer.run(access(2, ADA, ['operate']));
@@ -152,14 +146,4 @@ test.each([
     sync(left, right);
   }
   for (const { view } of [left, right]) expect(groupsOf(view).get('shop')?.first.name).toBe('young');
-});
-
-test('a cluster starts with the safeguards that its founding op lists', () => {
-  const peer = new TestPeer(0);
-  const ca = { caCert: 'cert', caKey: sealed('key') };
-  peer.run({ type: 'cluster.found', name: 'home', peer: peer.id, ...ca, key: 'k1', safeguards: SAFEGUARDS });
-  expect(peer.view.safeguards).toEqual(new Set(SAFEGUARDS));
-  peer.run({ type: 'settings.set', changes: { 'end-links': false } });
-  expect(peer.view.safeguards.has('end-links')).toBe(false);
-  expect(clusterWithApp(1)[0]?.view.safeguards.size).toBe(0);
 });

@@ -245,7 +245,6 @@ describe('access', () => {
   test("an app does not regain another's database after its owner has lost access", () => {
     const peer = withAddon();
     for (const command of [setRole('member'), invite]) peer.run(command);
-    peer.run({ type: 'settings.set', changes: { 'end-links': true } });
     peer.run(createApp(2, 'shop'), { user: EVE });
     peer.run(attach(peer, 1, 2, 'CACHE'));
     peer.run({ type: 'app.destroy', app: other });

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Command } from '../../src/ledger/command.ts';
 import { DEFAULT_POLICY, policyOf } from '../../src/ledger/protection/policy.ts';
-import { SAFEGUARDS } from '../../src/ledger/settings/setting-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { changedPolicy } from '../../src/data/protection/changed-policy.ts';
@@ -13,12 +12,11 @@ import { openOrders } from '../../src/hosts/upgrades/upgrade-steps.ts';
 import { LedgerStage, STAGE_SEEDS, type StageHost } from './ledger-stage.ts';
 import { Stage } from './stage.ts';
 
-const IDS = [...SAFEGUARDS, 'protection'] as const;
+const IDS = ['protection'] as const;
 type Id = (typeof IDS)[number];
 
-const sightOf = (view: View): StepSight => ({ view, peers: [], servers: [], now: 0 });
-const isOn = (view: View, id: Id) =>
-  id === 'protection' ? policyOf(view).hasBackups : view.safeguards.has(id);
+const sightOf = (view: View): StepSight => ({ view: { ...view, policyAtFounding: 'absent' }, peers: [], servers: [], now: 0 });
+const isOn = (view: View) => policyOf(view).hasBackups;
 
 /** Follows agent/hosts/upgrades/steps/apply-steps.ts, as if it were killed after each write. */
 function nextCommand(sight: StepSight): Command | null {
@@ -27,10 +25,8 @@ function nextCommand(sight: StepSight): Command | null {
   return move.tag === 'write' ? move.command : null;
 }
 
-function turnOff(view: View, id: Id): Command {
-  return id === 'protection'
-    ? { type: 'protection.set', policy: changedPolicy(policyOf(view), { enabled: false }) }
-    : { type: 'settings.set', changes: { [id]: false } };
+function turnOff(view: View): Command {
+  return { type: 'protection.set', policy: changedPolicy(policyOf(view), { enabled: false }) };
 }
 
 test.each(STAGE_SEEDS)(
@@ -50,8 +46,8 @@ test.each(STAGE_SEEDS)(
         } else if (random.chance(0.01)) {
           for (const op of peer.run(chooseSteps(sight, 'decline', [id]))) refusals.set(op.id, id);
           declined.add(id);
-        } else if (random.chance(isOn(peer.view, id) ? 0.05 : 0.005)) {
-          peer.run(turnOff(peer.view, id));
+        } else if (random.chance(isOn(peer.view) ? 0.05 : 0.005)) {
+          peer.run(turnOff(peer.view));
           turnedOff.add(id);
         }
       }
@@ -61,7 +57,7 @@ test.each(STAGE_SEEDS)(
       const before = peer.view;
       const command = nextCommand(sightOf(before));
       if (command !== null) peer.run(command);
-      for (const id of IDS.filter((each) => isOn(peer.view, each) && !isOn(before, each))) {
+      for (const id of IDS.filter(() => isOn(peer.view) && !isOn(before))) {
         expect(asked).toContain(id);
         expect(peer.ops.map((op) => refusals.get(op.id))).not.toContain(id);
       }
@@ -71,12 +67,12 @@ test.each(STAGE_SEEDS)(
       work(host);
     });
     stage.heal();
-    stage.play(2 * IDS.length + 2, 1_000, work);
+    stage.play(10, 1_000, work);
 
     for (const { peer } of stage.hosts) {
       expect(openOrders(peer.view)).toEqual([]);
       for (const id of IDS.filter((each) => turnedOff.has(each) || !declined.has(each)))
-        expect(isOn(peer.view, id), id).toBe(asked.has(id) && !turnedOff.has(id));
+        expect(isOn(peer.view), id).toBe(asked.has(id) && !turnedOff.has(id));
     }
   },
 );
@@ -93,8 +89,8 @@ test.each(['dies', 'is cut off'])(
     stage.until('one host has the duty', () => workers().length === 1, 30_000);
     const [first = stage.peer(0)] = workers();
     for (let second = 0; second < 120; second += 1) {
-      if (second === 5 && fault === 'dies') first.crash('agent-down');
-      else if (second === 5) stage.split([first]);
+      if (second === 0 && fault === 'dies') first.crash('agent-down');
+      else if (second === 0) stage.split([first]);
       for (const peer of workers()) {
         const command = nextCommand({ ...sightOf(peer.state.fold.view), peers: peerStatusesIn(peer.state) });
         if (command !== null) stage.do(peer, command);
@@ -109,7 +105,7 @@ test.each(['dies', 'is cut off'])(
       60_000,
     );
     for (const { state } of stage.peers)
-      expect(state.fold.view).toMatchObject({ safeguards: new Set(SAFEGUARDS), protection: DEFAULT_POLICY });
+      expect(state.fold.view).toMatchObject({ protection: DEFAULT_POLICY });
   },
 );
 

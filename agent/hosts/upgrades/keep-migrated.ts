@@ -5,14 +5,13 @@ import { seesMajority } from '../../../src/monitoring/notifications/senders.ts';
 import { whyOutdated } from '../../../src/peer/dynos/outdated-part.ts';
 import { isOut } from '../../../src/peer/membership-part.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
-import type { Chores } from '../../lib/chores/chores.ts';
 import { pause } from '../../lib/waiting/pause.ts';
+import { judgeTunnels, type TunnelParts } from './judge-tunnels.ts';
 import { catchUp, type MajorityParts } from './steps/majority.ts';
 
-export type MigrationParts = MajorityParts & {
+export type MigrationParts = MajorityParts & TunnelParts & {
   readonly config: { readonly domain: string | null; readonly home: readonly unknown[] | null };
   readonly localPeer: LocalPeer;
-  readonly chores: Chores;
 };
 
 const LOOK_MS = 500;
@@ -30,6 +29,7 @@ export function keepMigrated(parts: MigrationParts): void {
     seesMajority(localPeer.peers()) &&
     whyOutdated(loop.state) === null &&
     !isOut(loop.state);
+  judgeTunnels(parts);
   chores.keep({
     name: "migrate the cluster's settings",
     watch: () => [isDue()],

@@ -580,7 +580,6 @@ test("a repository's webhook secret needs deploy and a protected scope, and ends
 
 test("a database server's output is hidden from users who may only view it", async () => {
   await make('PATCH /apps/own/config-vars', { [PROVIDER_VAR]: 'acme' });
-  write({ type: 'settings.set', changes: { 'hide-server-logs': true } });
   api.logs.append({ app: OWN, source: 'app', process: 'web.1', timeUs: 1, text: 'a query' });
   const read = async (who: string) =>
     (await fetch(at((await ask(who, 'POST /apps/own/log-sessions', {})).body, 'logplex_url'))).text();

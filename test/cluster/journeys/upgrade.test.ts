@@ -16,7 +16,7 @@ import type { UpgradeResource } from '../../../src/api/hosts/upgrade.ts';
 import type { UpgradeStepsResource } from '../../../src/api/hosts/upgrade-step.ts';
 import { eventually } from '../../helpers/eventually.ts';
 import { BROKEN, packAgent, packCheckout, packFiles, serveRegistry } from '../../hosts/upgrades/packages.ts';
-import { clusterProfile, WEB_PORTS } from '../../hosts/upgrades/cluster-profile.ts';
+import { clusterProfile } from '../../hosts/upgrades/cluster-profile.ts';
 import { addStores, furnish } from '../../hosts/upgrades/furnish.ts';
 import { Writer } from '../../hosts/upgrades/writer.ts';
 import { unpackAgent } from '../old-agents.ts';
@@ -112,9 +112,7 @@ describe('a furnished cluster of an old version', { tags: ['postgresql', 'redis'
   const FINISH = ['upgrade:finish', '--confirm', 'upgrade'];
   const old = join(cluster.dir, 'old');
   const steps = async () =>
-    (await elder.call<UpgradeStepsResource>('/kith/upgrade/steps')).steps.filter(
-      ({ id }) => id !== WEB_PORTS,
-    );
+    (await elder.call<UpgradeStepsResource>('/kith/upgrade/steps')).steps;
 
   test(
     'equals a new one after all steps, with no write lost, although its host was killed',
@@ -142,7 +140,7 @@ describe('a furnished cluster of an old version', { tags: ['postgresql', 'redis'
         elder.kill();
         await elder.start();
         await elder.kith(FINISH);
-        await elder.kith(['upgrade:finish', WEB_PORTS, '--decline']);
+        await elder.kith(['redis:separate', '--all', '--confirm', 'kith-redis']);
         expect(await releases()).toBe(before + 1);
         expect(await writer.lost()).toEqual([]);
       }

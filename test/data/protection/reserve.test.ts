@@ -17,20 +17,16 @@ import type { MirrorFact } from '../../../src/lib/reports/mirror.ts';
 import { Scene } from './scene.ts';
 import { mayFeedUseReserve, planFeeds } from '../../../src/data/live-copies/plan-feeds.ts';
 import { roomAtSite } from '../../../src/data/backup-sites/quota.ts';
+import { MIGRATE, turnOffRule } from '../../ledger/builders.ts';
 
 const KIND = { provider: 'kith-redis', engine: 'redis' } as const;
 const GIB = 1024 ** 3;
 /** Its reserve is 2,000 MiB. */
 const disk = (freeMiB: number) => ({ freeMiB, totalMiB: 20_000 });
 
-function setSafeguard({ ledger }: Scene, isOn: boolean): void {
-  ledger.run({ type: 'settings.set', changes: { 'keep-reserve': isOn } });
-}
-
 /** Host 1 has a current copy. */
 function copied() {
   const scene = new Scene(3).settle();
-  setSafeguard(scene, true);
   const report = (host: number, freeMiB: number, fact?: Partial<MirrorFact>) => {
     const mirrors = fact ? { [scene.volume().id]: { copy: 'b'.repeat(16), ...fact } } : {};
     scene.facts[host] = { disk: disk(freeMiB), mirrors };
@@ -141,12 +137,9 @@ test("a user's schedule takes the reserve only when it is run by hand, or in an 
   expect(await mustLeaveRoom(parts, schedule, false, new AbortController().signal)).toBe(
     (2_000 - 512) * 1024 ** 2,
   );
-  report(2, 1_000);
-  setSafeguard(scene, false);
-  expect(await mustLeaveRoom(parts, schedule, false, new AbortController().signal)).toBe(0);
 });
 
-test('a copy takes the reserve only on a host that a user named, or in an older cluster', () => {
+test('a copy takes the reserve only on a host that a user named', () => {
   const { scene } = copied();
   const mayUse = () =>
     planFeeds(scene.ledger.view, scene.id(0)).map((plan) => mayFeedUseReserve(scene.ledger.view, plan));
@@ -155,8 +148,17 @@ test('a copy takes the reserve only on a host that a user named, or in an older 
   expect(mayUse()).toEqual([true]);
   scene.replicate({ peer: scene.id(2) });
   expect(mayUse()).toEqual([false]);
-  setSafeguard(scene, false);
+});
+
+test.each([[[], false], [[1], true]])('the migration names the holder if the hosts in their reserve are %j', (hosts, isNamed) => {
+  const { scene } = copied();
+  const mayUse = () =>
+    planFeeds(scene.ledger.view, scene.id(0)).map((plan) => mayFeedUseReserve(scene.ledger.view, plan));
+  turnOffRule(scene.ledger, 'keep-reserve');
   expect(mayUse()).toEqual([true]);
+  scene.ledger.run({ ...MIGRATE, inReserve: hosts.map((host) => scene.id(host)) });
+  scene.settle();
+  expect(mayUse()).toEqual([isNamed]);
 });
 
 test('a backup site takes the reserve only for upkeep', () => {

@@ -6,12 +6,9 @@ import { STORES } from './furnish.ts';
 type Api = { call<T>(path: string): Promise<T> };
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Tests decline this step, because their hosts share one computer's ports. */
-export const WEB_PORTS = 'web-ports';
-
 /** What must be equal in an upgraded cluster and a new one, if both have `STORES`. */
 export async function clusterProfile(api: Api): Promise<Fields> {
-  const { safeguards, web_ports } = await api.call<Fields>('/kith/cluster');
+  const { settings } = await api.call<Fields>('/kith/cluster');
   const { effects: _, ...policy } = await api.call<Fields>('/kith/protection');
   const { enabled, days } = await api.call<Fields>('/kith/providers/kith-postgresql/history');
   const { steps } = await api.call<UpgradeStepsResource>('/kith/upgrade/steps');
@@ -19,8 +16,7 @@ export async function clusterProfile(api: Api): Promise<Fields> {
   for (const app of new Set(STORES.map((each) => each.app)))
     for (const server of await api.call<ServerStatus[]>(`/kith/apps/${app}/servers`))
       servers[`${server.engine} of ${app}`] = await serverProfile(api, server);
-  const left = steps.filter(({ id, state }) => id !== WEB_PORTS || state !== 'declined');
-  return { safeguards, web_ports, policy, history: { enabled, days }, servers, steps: left };
+  return { settings, policy, history: { enabled, days }, servers, steps };
 }
 
 async function serverProfile(api: Api, { app, follows, extra }: ServerStatus): Promise<Fields> {

@@ -3,7 +3,7 @@ import { printSteps, printStepsInShort, progressText } from '../../../cli/lib/ho
 import { Context } from '../../../cli/lib/line/context.ts';
 import { processWorld } from '../../../cli/lib/line/world.ts';
 import type { UpgradeStepsResource, UpgradeStepState } from '../../../src/api/hosts/upgrade-step.ts';
-import { AWAY, explainSteps, refusedSettings } from '../../../src/sites/upgrades/site-steps.ts';
+import { AWAY, explainSteps, refusedSteps } from '../../../src/sites/upgrades/site-steps.ts';
 import { reportSteps, STEPS_PART } from '../../../src/sites/upgrades/steps-part.ts';
 import { applyBatches } from '../../../src/hosts/upgrades/finish/apply-batches.ts';
 import { dueBatches } from '../../../src/hosts/upgrades/finish/step-lists.ts';
@@ -11,7 +11,7 @@ import { PassThrough } from 'node:stream';
 
 type Answer = UpgradeStepState | 'done' | 'away' | 'silent';
 
-const id = 'strict-root';
+const id = 'protection';
 const steps = (state: UpgradeStepState, note?: string) => explainSteps([{ id, state, note }], []);
 const site = (name: string, answer: Answer) => ({
   name,
@@ -95,11 +95,14 @@ test('reports only the id and state of a step without a note', () => {
   expect(reportSteps(steps('pending'))).toEqual([{ id, state: 'pending' }]);
 });
 
-test('leaves a safeguard out at the sites if the office has declined it or turned it off', () => {
-  const stateWith = (own: UpgradeStepsResource['steps'], ...on: (typeof id)[]) =>
-    explainSteps([{ id, state: 'pending' }], refusedSettings({ safeguards: new Set(on) }, own))[0]?.state;
-  expect([stateWith(steps('declined')), stateWith([])]).toEqual(['declined', 'declined']);
-  expect([stateWith(steps('pending')), stateWith([], id)]).toEqual(['pending', 'pending']);
+test('leaves out the deleted steps that a site reports', () => {
+  expect(explainSteps([{ id: 'strict-root', state: 'pending' }], [])).toEqual([]);
+});
+
+test('leaves a step out at the sites if the office has declined it', () => {
+  const stateWith = (own: UpgradeStepsResource['steps']) =>
+    explainSteps([{ id, state: 'pending' }], refusedSteps(own))[0]?.state;
+  expect([steps('declined'), steps('pending'), []].map(stateWith)).toEqual(['declined', 'pending', 'pending']);
   expect(explainSteps([{ id, state: 'failed' }], [id])[0]?.state).toBe('declined');
 });
 
@@ -113,7 +116,7 @@ test('prints a step of 50 sites once, and keeps the short list out of piped resu
   expect(printed(printSteps, list).stdout.split('\n').length).toBeLessThan(15);
   expect(printed(printStepsInShort, list)).toEqual({
     stdout: '',
-    stderr: expect.stringContaining('strict-root (ready here and at 50 sites)'),
+    stderr: expect.stringContaining('protection (ready here and at 50 sites)'),
   });
 });
 

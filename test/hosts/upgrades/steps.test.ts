@@ -2,14 +2,11 @@ import { expect, test } from 'vitest';
 import { dutiesIn } from '../../../src/ledger/areas.ts';
 import { DEFAULT_POLICY, POLICY_OFF } from '../../../src/ledger/protection/policy.ts';
 import type { Policy } from '../../../src/ledger/protection/protection-types.ts';
-import { SAFEGUARDS } from '../../../src/ledger/settings/setting-types.ts';
-import { safeguardProblems } from '../../../src/hosts/upgrades/safeguard-steps.ts';
 import { chooseSteps, type StepAction } from '../../../src/hosts/upgrades/choose-steps.ts';
 import { listSteps } from '../../../src/hosts/upgrades/list-steps.ts';
 import { BLOCKED_MS_MAX, endOrder, lateSuccesses, nextMove } from '../../../src/hosts/upgrades/next-move.ts';
-import { planMoves } from '../../../src/hosts/upgrades/redis-moves.ts';
 import type { StepSight } from '../../../src/hosts/upgrades/step-types.ts';
-import { openOrders, UPGRADE_STEPS } from '../../../src/hosts/upgrades/upgrade-steps.ts';
+import { openOrders } from '../../../src/hosts/upgrades/upgrade-steps.ts';
 import { appId, sealed, sync, TestPeer } from '../../ledger/builders.ts';
 import { Scene } from '../../data/protection/scene.ts';
 
@@ -26,7 +23,7 @@ const FIRST_POLICY: Policy = {
   proofBudgetMiB: 10_240,
 };
 
-/** Three hosts, founded before the first safeguard. */
+/** Three hosts, founded before the protection policy. */
 class OldCluster extends Scene {
   constructor(policy: Policy | null = null) {
     super(3, ['data'], policy);
@@ -34,7 +31,7 @@ class OldCluster extends Scene {
   }
 
   seenBy({ view } = this.ledger): StepSight {
-    return { ...this.sight, view, servers: [], volumeBytes: new Map([[this.volume().id, 3 * 1024 ** 3]]) };
+    return { ...this.sight, view: { ...view, policyAtFounding: 'absent' }, servers: [], volumeBytes: new Map([[this.volume().id, 3 * 1024 ** 3]]) };
   }
 
   step(id: string) {
@@ -58,14 +55,13 @@ test.each([{ policy: DEFAULT_POLICY }, {}])(
   (given) => {
     const peer = new TestPeer(0);
     const founding = { name: 'home', peer: peer.id, caCert: 'cert', caKey: sealed('key'), key: 'k1' };
-    peer.run({ type: 'cluster.found', ...founding, safeguards: SAFEGUARDS, ...given });
-    peer.run({ type: 'settings.set', changes: { 'end-links': false } });
+    peer.run({ type: 'cluster.found', ...founding, ...given });
     expect(listSteps({ view: peer.view, peers: [], servers: [], now: 0 })).toEqual([]);
   },
 );
 
 test.each([null, FIRST_POLICY])(
-  "the pending steps lead to a new cluster's safeguards and policy (%#)",
+  "the pending steps lead to a new cluster's policy (%#)",
   (policy) => {
     const old = new OldCluster(policy);
     old.choose(
@@ -73,7 +69,6 @@ test.each([null, FIRST_POLICY])(
       listSteps(old.seenBy()).flatMap(({ id, state }) => (state === 'pending' ? id : [])),
     );
     old.work();
-    expect(old.ledger.view.safeguards).toEqual(new Set(SAFEGUARDS));
     expect(old.ledger.view.protection).toEqual(DEFAULT_POLICY);
     expect(listSteps(old.seenBy()).filter(({ state }) => state !== 'manual')).toEqual([]);
   },
@@ -81,7 +76,6 @@ test.each([null, FIRST_POLICY])(
 
 test('notes name the apps and the amount of data', () => {
   const old = new OldCluster();
-  expect(old.step('private-names')?.note).toContain('blog');
   expect(old.step('protection')?.note).toMatch(/Backs up 3\S* G.*blog.*Copies 3\S* G.*blog.*cut off.*blog/);
   old.off.add(0);
   expect(old.step('protection')?.note).toContain('once their hosts are back: blog');
@@ -97,59 +91,51 @@ test.each(['before', 'after'])(
   (when) => {
     const old = new OldCluster();
     const late = old.hosts[1] as TestPeer;
-    old.choose('apply', ['end-links', 'protection']);
+    old.choose('apply', ['protection']);
     sync(...old.hosts);
-    old.ledger.run({ type: 'settings.set', changes: { 'end-links': false } });
     old.ledger.run({ type: 'protection.set', policy: POLICY_OFF });
     if (when === 'after') sync(...old.hosts);
     late.wall += 10_000;
     old.work(late);
     sync(...old.hosts);
     for (const { view } of old.hosts)
-      expect([view.safeguards.size, view.protection]).toEqual([0, POLICY_OFF]);
+      expect(view.protection).toEqual(POLICY_OFF);
   },
 );
 
-test('a refusal beats a concurrent order and ends its problem, until the step is asked for again', () => {
+test('a refusal beats a concurrent order, until the step is asked for again', () => {
   const old = new OldCluster();
   const other = old.hosts[1] as TestPeer;
-  expect(safeguardProblems(old.ledger.view, null)).toMatchObject([{ id: 'names_not_private' }]);
-  old.choose('decline', ['private-names']);
+  old.choose('decline', ['protection']);
   other.wall += 10_000;
-  old.choose('apply', ['private-names'], other);
+  old.choose('apply', ['protection'], other);
   sync(...old.hosts);
   old.work();
-  expect(old.step('private-names')?.state).toBe('declined');
-  expect(safeguardProblems(old.ledger.view, null)).toEqual([]);
-  old.choose('apply', ['private-names']);
-  expect(old.choose('apply', ['private-names'])).toEqual([]);
+  expect(old.step('protection')?.state).toBe('declined');
+  old.choose('apply', ['protection']);
+  expect(old.choose('apply', ['protection'])).toEqual([]);
   old.work();
-  expect([...old.ledger.view.safeguards]).toEqual(['private-names']);
+  expect(old.ledger.view.protection).toEqual(DEFAULT_POLICY);
 });
 
-test('an order that an older host blocks fails in time, and is used up', () => {
+test('a blocked order fails in time, and is used up', () => {
   const old = new OldCluster();
-  old.facts[2] = { format: 13 };
-  old.off.add(2);
-  old.choose('apply', ['strict-root', 'merge-events']);
+  old.choose('apply', ['protection']);
+  old.ledger.run({ type: 'upgrade.set', target: { id: appId(9), version: '2.0.0', bundles: {}, mayDowngrade: false } });
   old.work();
-  expect(old.step('merge-events')?.state).toBe('queued');
+  expect(old.step('protection')?.state).toBe('queued');
   old.work(old.ledger, BLOCKED_MS_MAX);
-  expect(old.step('strict-root')?.state).toBe('blocked');
-  old.facts[2] = {};
+  expect(old.step('protection')?.state).toBe('blocked');
+  old.ledger.run({ type: 'upgrade.set', target: null });
   old.work();
-  expect(old.step('strict-root')?.state).toBe('failed');
-  expect([...old.ledger.view.safeguards]).toEqual(['merge-events']);
+  expect([old.step('protection')?.state, old.ledger.view.protection]).toEqual(['failed', undefined]);
 });
 
 test('a confirmation does not cover a step that was declined after the user saw it', () => {
-  const old = new OldCluster(POLICY_OFF);
-  old.choose('decline', ['private-names', 'strict-root']);
-  const ids = ['end-links', 'private-names', 'strict-root', 'protection'];
-  old.ledger.run(chooseSteps(old.seenBy(), 'apply', ids, ['strict-root']));
-  old.work();
-  expect([...old.ledger.view.safeguards]).toEqual(['end-links', 'strict-root']);
-  expect(old.ledger.view.protection).toEqual(POLICY_OFF);
+  const old = new OldCluster();
+  old.choose('decline', ['protection']);
+  expect(old.ledger.run(chooseSteps(old.seenBy(), 'apply', ['protection'], []))).toEqual([]);
+  expect(old.ledger.run(chooseSteps(old.seenBy(), 'apply', ['protection'], ['protection']))).toHaveLength(1);
 });
 
 test.each([
@@ -162,46 +148,7 @@ test.each([
   expect(old.step('protection')).toMatchObject({ state, note: expect.stringMatching(/^No luck\..*blog/) });
 });
 
-test('private-names does not promise to hide a public domain', () => {
-  const sight = new OldCluster().seenBy();
-  const https = {
-    ...sight.view.https,
-    domain: { name: 'example.com', isOn: true, authority: null } as never,
-  };
-  const [step] = UPGRADE_STEPS['private-names'].find({ ...sight, view: { ...sight.view, https } });
-  expect(step?.note).toContain('APP.example.com stay public');
-});
-
-test.each(['apply', 'decline'] as const)('site-backups waits until you %s the policy', (action) => {
-  const old = new OldCluster();
-  const sites = {
-    links: new Map([['leeds', { name: 'leeds', side: 'office', purpose: 'apps', state: 'linked' }]]),
-  } as never;
-  const state = () =>
-    UPGRADE_STEPS['site-backups'].find({ ...old.seenBy(), view: { ...old.ledger.view, sites } })[0]?.state;
-  expect(state()).toBe('blocked');
-  old.choose(action, ['protection']);
-  old.work();
-  expect(state()).toBe('manual');
-});
-
-test('steps wait while the hosts upgrade', () => {
-  const old = new OldCluster();
-  old.ledger.run({
-    type: 'upgrade.set',
-    target: { id: appId(9), version: '2.0.0', bundles: {}, mayDowngrade: false },
-  });
-  expect(old.step('end-links')?.state).toBe('blocked');
-});
-
-test('keep-reserve is blocked while it would stop a copy', () => {
-  const old = new OldCluster(FIRST_POLICY).settle();
-  expect(old.step('keep-reserve')?.state).toBe('pending');
-  old.facts[1] = old.facts[2] = { disk: { freeMiB: 600, totalMiB: 200_000 } };
-  expect(old.step('keep-reserve')?.state).toBe('blocked');
-});
-
-test('an unknown step is refused, and a done or manual one is not ordered', () => {
+test('an unknown step is refused, and a done or deleted one is not ordered', () => {
   const old = new OldCluster();
   expect(() => old.choose('apply', ['end-links', 'end-lynx'])).toThrow('Unknown upgrade step "end-lynx"');
   expect(old.choose('apply', ['patient-failover', 'web-ports'])).toEqual([]);
@@ -209,12 +156,11 @@ test('an unknown step is refused, and a done or manual one is not ordered', () =
 
 test.each([2, 3])('one of %i hosts alone neither applies nor fails a step, and says why', (count) => {
   const old = new OldCluster();
-  old.facts[1] = { format: 13 };
-  old.choose('apply', ['strict-root', 'merge-events']);
+  old.choose('apply', ['protection']);
   old.off.add(1).add(2);
   const sight = { ...old.seenBy(), peers: old.seenBy().peers.slice(0, count) };
   expect(nextMove(sight, BLOCKED_MS_MAX, 'UTC')).toEqual({ tag: 'cut-off' });
-  expect(listSteps(sight).find(({ id }) => id === 'merge-events')).toMatchObject({
+  expect(listSteps(sight).find(({ id }) => id === 'protection')).toMatchObject({
     state: 'queued',
     note: expect.stringContaining('more than half of the hosts'),
   });
@@ -232,15 +178,6 @@ test("a duty watches a server's failed step until a late success removes the rec
   expect(duties()).toMatchObject([{ key: 'failed-steps' }]);
   for (const end of lateSuccesses(old.seenBy(), [])) ledger.run(end);
   expect([ledger.view.steps, duties()]).toEqual([undefined, []]);
-});
-
-test('an order to separate Redis covers what is left of its add-ons, and no later one', () => {
-  const addons = (...ids: string[]) => ids.map((id) => ({ id: id as never }));
-  const { target } = planMoves(addons('a', 'b'), null);
-  expect(planMoves(addons('b', 'c'), { tag: 'ordered', target })).toEqual({ moves: addons('b'), target });
-  expect(planMoves(addons('c'), { tag: 'ordered', target }).target).not.toBe(target);
-  expect(planMoves(addons('b'), { tag: 'failed', target }).target).toBe(target);
-  expect(planMoves(addons('b', 'c'), { tag: 'failed', target }).moves).toHaveLength(2);
 });
 
 test("on tight disks, the policy's note names what must wait, and the duty looks for room", () => {

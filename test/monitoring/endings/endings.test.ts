@@ -174,12 +174,11 @@ test('a copy is on disk before its answer, and the repeats of a loop wait', asyn
 test("lines end with a shortened log, and rows end with their app's trash", async () => {
   const { start, world, announce } = cluster();
   const { endings, stored } = await start('ash');
-  const settings = { safeguards: new Set(['week-of-logs']) };
-  expect(lastLinesSince(settings as never, 900 * HOUR)).toBe(0);
+  expect(lastLinesSince({}, 900 * HOUR)).toBe(0);
   endings.note(CRASH);
   endings.note(CRASH);
   await expect.poll(stored, SOON).toContain('KeyError');
-  world.linesSince = lastLinesSince({ ...settings, logHours: 1 } as never, Date.now() + 2 * HOUR);
+  world.linesSince = lastLinesSince({ logHours: 1 }, Date.now() + 2 * HOUR);
   announce();
   expect(await endings.failures(SHOP)).toMatchObject([{ count: 2, lines: [], first: { lines: [] } }]);
   await expect.poll(stored, SOON).not.toContain('KeyError');

@@ -181,7 +181,7 @@ test('lines wait for a disk that refuses them, up to a limit', async () => {
   expect(seen[0]?.leftOut).toBe(12_000 - lines.length);
 });
 
-test('after the safeguard is turned on, a search says which lines were dropped before', async () => {
+test('after the migration, a search says which lines were dropped before', async () => {
   const host = await openHost();
   host.world.retentionMs = null;
   host.say('once', 'run.1');
@@ -315,7 +315,7 @@ test("an endless flood is thinned out and counted, and keeps its end and the oth
   expect(await host.texts({ process: 'worker' })).toHaveLength(10);
 });
 
-test('without the safeguard, a host keeps about a ring, unless its ledger is incomplete', async () => {
+test('before the migration, a host keeps about a ring, unless its ledger is incomplete', async () => {
   let isComplete = false;
   const host = await openHost({ mustKnowRetention: async () => expect(isComplete).toBe(true) });
   host.world.retentionMs = null;

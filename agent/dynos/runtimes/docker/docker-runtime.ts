@@ -358,6 +358,10 @@ class DockerRuntime implements Runtime {
     await this.#parts.portGate.allow(numbers, router);
   }
 
+  hasUnaskedTunnel(lender: DynoId): Promise<boolean> {
+    return this.#sidecars.hasUnaskedTunnel(lender);
+  }
+
   allowApi(place: Place): void {
     this.#parts.hostAccess.allowApi(place);
   }

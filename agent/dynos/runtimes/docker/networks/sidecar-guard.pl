@@ -99,5 +99,10 @@ until ($rule eq 'never' || $is_sealed) {
 }
 $is_armed = 1;
 syswrite STDOUT, "@ARMED@\n" if safe();
-while (safe()) { pause(); $is_sealed ||= seal() }
+my $has_told = $rule ne 'never';
+while (safe()) {
+  pause();
+  $is_sealed ||= seal();
+  syswrite STDOUT, "@TUNNELLED@\n" if $is_sealed && !$has_told++;
+}
 shut_down();

@@ -21,10 +21,12 @@ export const TUNNEL_SECONDS = 30;
 /** The guard prints one of these two words. It gives the reason for a failure on stderr. */
 export const ARMED = 'armed';
 export const FAILED = 'failed';
+/** A guard that needs no tunnel adds this word once it sees one. */
+export const TUNNELLED = 'tunnelled';
 
 /** Leaves room for `ip`, and for a tunnel with tens of thousands of routes. */
 const MEMORY_BYTES = 128 * 2 ** 20;
-export const WATCH: string = readScript(import.meta.dirname, 'sidecar-guard.pl', { ARMED, FAILED });
+export const WATCH: string = readScript(import.meta.dirname, 'sidecar-guard.pl', { ARMED, FAILED, TUNNELLED });
 
 /**
  * Turns a sidecar's network holder into a guard that cuts the shared network when the lender exits. It works without the

@@ -18,7 +18,7 @@ import { LABEL } from '../labels.ts';
 import { Frames } from '../output/frames.ts';
 import { ownContainers, removeContainer } from '../own-containers.ts';
 import type { DockerParts } from '../parts.ts';
-import { ARMED, FAILED, TUNNEL_SECONDS, type Lending } from './sidecar-guard.ts';
+import { ARMED, FAILED, TUNNEL_SECONDS, TUNNELLED, type Lending } from './sidecar-guard.ts';
 import { managesNetwork } from './tun-device.ts';
 
 const ASK_MS_MAX = 30_000;
@@ -76,6 +76,15 @@ export class Sidecars {
       'unavailable',
       `This dyno uses the network of another dyno, which set up no tunnel within ${TUNNEL_SECONDS} seconds. If the other dyno is not a VPN client, give this one the container setting tunnel=false`,
     );
+  }
+
+  async hasUnaskedTunnel(dyno: DynoSpec['dyno']): Promise<boolean> {
+    for (const { Id, Labels } of await ownContainers(this.#parts)) {
+      if (Labels[LABEL.lender] !== dyno) continue;
+      const logs = this.#parts.engine.getContainer(Id).logs({ stdout: true });
+      if ((await within(ASK_MS_MAX, 'a request for container logs', logs)).includes(TUNNELLED)) return true;
+    }
+    return false;
   }
 
   /** Resolves once no sidecar of this dyno runs or can start. Does nothing for a dyno that is not a lender. */
