@@ -79,8 +79,6 @@ export type View = {
   readonly https: Https;
   /** The settings that are on. */
   readonly settings: ReadonlySet<ClusterSetting>;
-  /** The safeguards that are on. */
-  readonly safeguards: ReadonlySet<SettingOrRule>;
   /** What the command `settings.migrate` has yet to write. Absent once that is nothing. */
   readonly unmigrated?: ReadonlySet<SettingOrRule>;
   /** Set if the founder had no protection policy, or did not record `--protection off`. */

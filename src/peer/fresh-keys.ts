@@ -11,16 +11,7 @@ import type { SiteToken } from '../sites/link/invite-token.ts';
 /** What Kith writes by itself, what a fresh start keeps, and what is checked by name. All else must be empty. */
 const EXPECTED: readonly (keyof View)[] = [
   ...(['cluster', 'clusterName', 'ca', 'dataKey', 'issued', 'timeline', 'requests', 'known'] as const),
-  ...([
-    'settings',
-    'safeguards',
-    'unmigrated',
-    'policyAtFounding',
-    'steps',
-    'webPorts',
-    'stacks',
-    'stackOrder',
-  ] as const),
+  ...(['settings', 'unmigrated', 'policyAtFounding', 'steps', 'webPorts', 'stacks', 'stackOrder'] as const),
   ...(['members', 'tokens', 'users', 'protection', 'sites'] as const),
 ];
 

@@ -106,22 +106,6 @@ test('builds and automatic deploys from before the grant are not released', asyn
   ).toThrow('equal root');
 });
 
-test('the doctor names users who can write to its volume through another app', async () => {
-  await using stage = await setUp();
-  const { api } = stage;
-  const other = await api.deployedApp('other');
-  await api.call('PATCH', WEB, ROOT);
-  createVolume(api, other);
-  await api.call('POST', '/kith/apps/other/volumes/data/shares', {
-    app: 'blog',
-    type: 'web',
-    path: '/app/data',
-  });
-  expect(privilegeProblems(api.localPeer.view())).toEqual([]);
-  letIn(api, other, BOB, ['deploy']);
-  expect(privilegeProblems(api.localPeer.view())).toMatchObject([{ message: expect.stringContaining(BOB) }]);
-});
-
 test('commands add, replace, list and remove privileges, and reject invalid ones', async () => {
   await using stage = await setUp();
   const env = {
@@ -164,7 +148,7 @@ test('shows a VPN by its name, and removes a privilege in the spelling that set 
   expect((await kith('containers')).stdout).toContain('No container settings');
 });
 
-test('the doctor names users who can write to its host folder through another app', async () => {
+test('an app that can write to its host folder is locked too', async () => {
   await using stage = await setUp();
   const { api } = stage;
   letIn(api, await api.deployedApp('other'), BOB, ['deploy']);
@@ -181,18 +165,15 @@ test('the doctor names users who can write to its host folder through another ap
   }
   const folder = { kind: 'folder', name: 'part', path: '/data', readonly: true };
   await api.call('PATCH', WEB, { privileges: [...ROOT.privileges, folder] });
-  const foundWith = async (name: string, readonly: boolean) => {
+  const statusWith = async (name: string, readonly: boolean) => {
     await api.call('PATCH', '/kith/apps/other/containers/web', {
       privileges: [{ ...folder, name, readonly }],
     });
-    return privilegeProblems(api.localPeer.view()).map(({ id }) => id);
+    return (await stage.bob('PATCH', '/apps/other/config-vars', { A: 'b' })).status;
   };
-  expect(await foundWith('all', false)).toEqual(['privileged_folder_shared']);
-  expect(await foundWith('all', true)).toEqual([]);
-  expect(await foundWith('apart', false)).toEqual([]);
-  await api.call('PATCH', '/kith/cluster', STRICT);
-  expect(await foundWith('all', false)).toEqual([]);
-  expect((await stage.bob('PATCH', '/apps/other/config-vars', { A: 'b' })).status).toBe(403);
+  expect(await statusWith('all', true)).toBe(200);
+  expect(await statusWith('apart', false)).toBe(200);
+  expect(await statusWith('all', false)).toBe(403);
   const eve = as(api, tokenFor(api, 'eve@example.com', { role: 'collaborator' }));
   letIn(api, stage.app, 'eve@example.com', ['view']);
   expect((await eve('GET', '/kith/apps/blog/routing')).body).toHaveProperty('ways_in.0', {

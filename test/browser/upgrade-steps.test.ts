@@ -17,12 +17,11 @@ const [leeds, york] = [cluster.stranger('leeds'), cluster.stranger('york')];
 const finish = (line: string) => office.tryKith(['upgrade:finish', ...line.split(' ').filter(Boolean)]);
 const listOf = (peer: Peer) => peer.call<UpgradeStepsResource>('/kith/upgrade/steps');
 const leftAt = async (peer: Peer) => (await listOf(peer)).steps.map(({ id, state }) => `${id} ${state}`);
-let onOlderAgent = '';
+const STEP = 'patient-failover';
 
 beforeAll(async () => {
-  const program = join(await unpackAgent(17, join(cluster.dir, 'older')), 'cli', 'kith');
+  const program = join(await unpackAgent(15, join(cluster.dir, 'older')), 'cli', 'kith');
   await Promise.all([office, leeds, york].map((peer) => peer.start({ program })));
-  onOlderAgent = (await finish('')).stderr;
   await Promise.all([leeds, york].map((box) => linkSite(office, box, box.name)));
   for (const peer of [office, leeds, york]) {
     await peer.stop();
@@ -35,18 +34,14 @@ beforeAll(async () => {
 const ui = useDashboard(cluster);
 afterAll(() => cluster[Symbol.dispose]());
 
-test('the command says when the agent is too old for it', () => {
-  expect(onOlderAgent).toContain('older than Kith 0.10.0');
-});
-
 test('without a terminal, the command shows the steps and changes nothing', async () => {
   const before = await leftAt(office);
   const { stdout, stderr } = await finish('');
-  expect(stdout).toMatch(/Gain:.*Cost:.*Scripts:.*heroku-push \(ready at leeds, york\)/s);
+  expect(stdout).toMatch(/Gain:.*Cost:.*Scripts:.*patient-failover \(ready at leeds, york\)/s);
   expect(stderr).toContain('Add --confirm upgrade');
   expect(await leftAt(office)).toEqual(before);
   for (const command of ['doctor', 'upgrade:status'])
-    expect((await office.tryKith([command])).stderr).toContain('heroku-push (ready here and at 2 sites)');
+    expect((await office.tryKith([command])).stderr).toContain(`${STEP} (ready here and at 2 sites)`);
 });
 
 test('a mistyped subject is an error, but a step that is done is not', async () => {
@@ -55,50 +50,33 @@ test('a mistyped subject is an error, but a step that is done is not', async () 
   await office.kith(['upgrade:finish', `installation:${office.name}`, '--dry-run']);
 });
 
-test('--site applies or declines a step at that site only', async () => {
-  await office.kith(['upgrade:finish', 'check-releases', '--site', 'york', '--confirm', 'upgrade']);
-  await office.kith(['upgrade:finish', 'heroku-redis', '--site', 'york', '--decline']);
-  expect((await leftAt(york)).join()).not.toContain('check-releases');
-  expect(await leftAt(york)).toContain('heroku-redis declined');
-  for (const peer of [office, leeds]) expect(await leftAt(peer)).toContain('check-releases pending');
+test('--site declines a step at that site only', async () => {
+  await office.kith(['upgrade:finish', STEP, '--site', 'york', '--decline']);
+  expect(await leftAt(york)).toEqual([`${STEP} declined`]);
+  for (const peer of [office, leeds]) expect(await leftAt(peer)).toEqual([`${STEP} pending`]);
 });
 
 test("a confirmation of an older list leaves a site's refusal alone", async () => {
-  const body = JSON.stringify({ steps: ['heroku-redis'], declined: [], site: 'york' });
+  const body = JSON.stringify({ steps: [STEP], declined: [], site: 'york' });
   await office.call('/kith/upgrade/steps/actions/apply', { method: 'POST', body });
-  expect(await leftAt(york)).toContain('heroku-redis declined');
+  expect(await leftAt(york)).toEqual([`${STEP} declined`]);
 });
 
-test('one confirmation in the dashboard covers the office and the sites that are in reach', async () => {
+test('the dashboard declines a step, and takes that back', async () => {
   await leeds.stop();
   await siteWhen(office, 'leeds', ({ state }) => state === 'away');
   await ui.seesProblem('Show the steps');
   await ui.page.getByRole('link', { name: 'Show the steps' }).first().click();
-  await ui.act('Decline heroku-push', {}, 'Decline');
-  await ui.sees('3 declined steps');
+  await ui.act(`Decline ${STEP}`, {}, 'Decline');
+  await ui.page.getByText('2 declined steps').click();
   await ui.audit('upgrade-steps');
-  await ui.act('Apply all steps', {}, 'Apply');
-  await ui.sees('Skipped the sites that are out of reach: leeds');
-  expect(await leftAt(office)).toEqual(['heroku-push declined', 'site-backups manual']);
-  expect(await leftAt(york)).toEqual(['heroku-push pending', 'heroku-redis declined']);
-});
-
-test('a declined step can be taken back', async () => {
-  await ui.page.getByText('3 declined steps').click();
-  await ui.act('Apply heroku-push after all', {}, 'Apply');
+  expect(await leftAt(office)).toEqual([`${STEP} declined`]);
+  await ui.act(`Apply ${STEP} after all`, {}, 'Apply');
   await ui.sees('no longer declined');
-  expect(await leftAt(office)).toEqual(['site-backups manual']);
-});
-
-test('a manual step has a command to copy, which ends the step', async () => {
-  await office.kith(['upgrade:finish', 'site-backups', '--decline']);
-  await office.kith(['upgrade:finish', 'site-backups', '--confirm', 'upgrade']);
-  await ui.button('Copy Command to run on your computer').click();
-  await office.kith((await ui.page.locator('textarea').inputValue()).split(' ').slice(1));
   expect(await leftAt(office)).toEqual([]);
 });
 
-test('a repeat finishes the site that was away', async () => {
+test('a repeat finishes the site that was away, and --site the one that had declined', async () => {
   expect(await finish('--confirm upgrade')).toMatchObject({
     status: 1,
     stderr: expect.stringContaining('out of reach: leeds'),
@@ -107,10 +85,17 @@ test('a repeat finishes the site that was away', async () => {
   await siteWhen(office, 'leeds');
   expect(await office.json(['upgrade:finish', '--confirm', 'upgrade'])).toMatchObject({
     steps: [],
-    sites: [{ steps: [] }, { steps: [{ id: 'heroku-redis', state: 'declined' }] }],
+    sites: [{ steps: [] }, { steps: [{ id: STEP, state: 'declined' }] }],
   });
-  expect(await leftAt(leeds)).toEqual([]);
-  await ui.sees('No step is left');
+  await office.kith(['upgrade:finish', STEP, '--site', 'york', '--confirm', 'upgrade']);
+  for (const peer of [leeds, york]) expect(await leftAt(peer)).toEqual([]);
+});
+
+test('the migration has turned the settings on, and the dashboard turns one off', async () => {
+  await ui.act('Turn off release checks', {}, 'Turn off');
+  expect(await office.call('/kith/cluster')).toMatchObject({
+    settings: { 'check-releases': false, 'patch-stacks': true },
+  });
 });
 
 test('shows a step of 50 sites once', async () => {

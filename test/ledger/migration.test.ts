@@ -46,7 +46,9 @@ test.each([[undefined], [['end-links', 'reserve-names']], [SETTINGS_AND_RULES.sl
   (known) => {
     const peer = old(known);
     const lacking = SETTINGS_AND_RULES.filter((name) => known?.includes(name) !== true);
-    expect(peer.run(MIGRATE).map(({ op }) => op.body)).toMatchObject(lacking.map((name) => ({ name, isOn: true })));
+    expect(peer.run(MIGRATE).map(({ op }) => op.body)).toMatchObject(
+      lacking.map((name) => ({ name, isOn: true })),
+    );
     expect([peer.view.settings, peer.view.unmigrated]).toEqual([new Set(CLUSTER_SETTINGS), undefined]);
     expect(peer.run(MIGRATE)).toEqual([]);
   },
@@ -70,7 +72,11 @@ test("two hosts agree, and the late one does not undo an admin's choice", () => 
   late.run(MIGRATE);
   sync(first, late);
   for (const { view } of [first, late])
-    expect([view.settings.has('patch-stacks'), view.settings.size, view.unmigrated]).toEqual([false, 3, undefined]);
+    expect([view.settings.has('patch-stacks'), view.settings.size, view.unmigrated]).toEqual([
+      false,
+      3,
+      undefined,
+    ]);
 });
 
 test('open and failed orders for deleted steps leave no duty', () => {
@@ -84,7 +90,12 @@ function holding(bobs: readonly string[], eves: readonly string[] = []): TestPee
   const peers = oldCluster(2);
   const peer = peers[0]!;
   peer.run({ type: 'acme.dns', hook: { zones: ['example.com'], url: null, waitSeconds: 0 } });
-  for (const [at, [user, names]] of ([[BOB, bobs], [EVE, eves]] as const).entries()) {
+  for (const [at, [user, names]] of (
+    [
+      [BOB, bobs],
+      [EVE, eves],
+    ] as const
+  ).entries()) {
     peer.run({ type: 'user.set', user, role: 'member' });
     peer.run(createApp(at + 1, `app-${at}`), { user });
     for (const [n, hostname] of names.entries())
@@ -139,7 +150,7 @@ function withSidecar(isChecked: boolean, settings = {}): TestPeer {
     const about = { app: appId(n), process: WEB, files: {}, privileges: privileges.slice(n - 1, n) };
     peer.run({ type: 'container.update', ...about, settings: n === 2 ? settings : {} });
   }
-  const setting = { probe: { tag: 'http', path: '/' } };
+  const setting = { probe: { tag: 'command', command: 'true' } };
   if (isChecked) peer.write({ kind: 'check.set', app: appId(1), type: WEB, setting });
   return peer;
 }
@@ -147,7 +158,11 @@ function withSidecar(isChecked: boolean, settings = {}): TestPeer {
 const sidecarOf = (peer: TestPeer) => peer.app(2).containers.get(WEB)!;
 
 function running({ fold }: TestPeer): PeerState {
-  const lives = [1, 2].map((n) => ({ dyno: `d${n}`, slot: { app: appId(n), type: WEB, checks: [] }, state: { tag: 'up' } }));
+  const lives = [1, 2].map((n) => ({
+    dyno: `d${n}`,
+    slot: { app: appId(n), type: WEB, checks: [] },
+    state: { tag: 'up' },
+  }));
   return { fold, dynos: new Map(lives.map((life) => [life.dyno, life])) } as never;
 }
 
@@ -159,7 +174,13 @@ test('the sidecar of a checked VPN waits for no tunnel, until its host has judge
   expect(withLocalLender(running(peer), { container }).container?.needsTunnel).toBeUndefined();
   expect(sidecarOf(peer).settings.needsTunnel).toBe(false);
   expect(guessedSidecars(running(peer))).toMatchObject([{ dyno: 'd2', lender: 'd1' }]);
-  peer.run({ type: 'container.update', app: appId(2), process: WEB, settings: { needsTunnel: false }, files: {} });
+  peer.run({
+    type: 'container.update',
+    app: appId(2),
+    process: WEB,
+    settings: { needsTunnel: false },
+    files: {},
+  });
   expect(guessedSidecars(running(peer))).toEqual([]);
 });
 
@@ -197,7 +218,7 @@ test('automatic updates save a point, unless a user has declined that under the 
 test.each([true, false])('sites always go back only where strict-deploys was turned off: %s', (isOff) => {
   const peer = old();
   setUpChain(peer, 1);
-  new Leader(peer).step();
+  new Leader(peer).look(0);
   if (isOff) turnOffRule(peer, 'strict-deploys');
   const order = () => wholeOrder(peer.view, [orderAt(peer, siteId(0))!]);
   expect(order().strict).toBeUndefined();

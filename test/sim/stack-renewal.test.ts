@@ -36,7 +36,7 @@ function cluster() {
   stage.run(10_000);
   const renewers = (now: number, settings: Partial<View> = {}, among = stage.peers) =>
     among.filter(({ state, peer }) => {
-      const view: View = { ...state.fold.view, safeguards: new Set(['patch-stacks']), ...settings };
+      const view: View = { ...state.fold.view, settings: new Set(['patch-stacks']), ...settings };
       return planRenewals(view, peerStatusesIn(state), peer, now).length > 0;
     });
   const end = (host: SimPeer, at: number, outcome?: CheckOutcome) => {
@@ -47,11 +47,11 @@ function cluster() {
   return { stage, renewers, end, start: stackOn(stage.peer(0)).setAt };
 }
 
-test('one host checks each week, but not without the safeguard or in a rehearsal', () => {
+test('one host checks each week, but not without the setting or in a rehearsal', () => {
   const { stage, renewers, end, start } = cluster();
   const now = start + WEEK;
   expect(renewers(now - 1)).toHaveLength(0);
-  expect(renewers(now, { safeguards: new Set() })).toHaveLength(0);
+  expect(renewers(now, { settings: new Set() })).toHaveLength(0);
   expect(renewers(now, { standing: 'rehearsal' })).toHaveLength(0);
   expect(renewers(now)).toHaveLength(1);
   end(renewers(now)[0]!, now, CURRENT);
@@ -60,12 +60,12 @@ test('one host checks each week, but not without the safeguard or in a rehearsal
   expect([renewers(now + WEEK - 1).length, renewers(now + WEEK).length]).toEqual([0, 1]);
 });
 
-test('a request needs no safeguard, holds up nothing, and outlives its host', () => {
+test('a request needs no setting, holds up nothing, and outlives its host', () => {
   const { stage, renewers, start } = cluster();
   const attempt = attemptOf(stackOn(stage.peer(0)));
   stage.do(stage.peer(0), ASK);
   stage.run(5_000);
-  const first = renewers(start, { safeguards: new Set() })[0]!;
+  const first = renewers(start, { settings: new Set() })[0]!;
   expect(attemptOf(stackOn(first))).toBe(attempt);
   expect(awaitedStack(first.state.fold.view, peerStatusesIn(first.state))).toBeNull();
   first.crash('power-off');

@@ -15,7 +15,12 @@ import { Stage } from './stage.ts';
 const IDS = ['protection'] as const;
 type Id = (typeof IDS)[number];
 
-const sightOf = (view: View): StepSight => ({ view: { ...view, policyAtFounding: 'absent' }, peers: [], servers: [], now: 0 });
+const sightOf = (view: View): StepSight => ({
+  view: { ...view, policyAtFounding: 'absent' },
+  peers: [],
+  servers: [],
+  now: 0,
+});
 const isOn = (view: View) => policyOf(view).hasBackups;
 
 /** Follows agent/hosts/upgrades/steps/apply-steps.ts, as if it were killed after each write. */

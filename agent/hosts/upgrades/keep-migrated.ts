@@ -9,10 +9,11 @@ import { pause } from '../../lib/waiting/pause.ts';
 import { judgeTunnels, type TunnelParts } from './judge-tunnels.ts';
 import { catchUp, type MajorityParts } from './steps/majority.ts';
 
-export type MigrationParts = MajorityParts & TunnelParts & {
-  readonly config: { readonly domain: string | null; readonly home: readonly unknown[] | null };
-  readonly localPeer: LocalPeer;
-};
+export type MigrationParts = MajorityParts &
+  TunnelParts & {
+    readonly config: { readonly domain: string | null; readonly home: readonly unknown[] | null };
+    readonly localPeer: LocalPeer;
+  };
 
 const LOOK_MS = 500;
 /** A host reports its disk soon after its start, unless it cannot measure it. */

@@ -4,7 +4,7 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { describeBypass, describeWay, type NameOf } from './describe-way.ts';
 import { isSurprising, networkWays } from './network-ways.ts';
-import { lockOf, ROOT_CAUSES, rootApps } from '../../ledger/ways/root-apps.ts';
+import { ROOT_CAUSES, rootApps } from '../../ledger/ways/root-apps.ts';
 import { waysIn } from './ways-in.ts';
 import { mayView, visibleApps, type Caller } from '../access.ts';
 
@@ -67,11 +67,7 @@ function rootNotes(view: View, app: App, nameOf: NameOf): readonly string[] {
     cause.tag === 'files'
       ? `writes to the files of ${nameOf(cause.reader)}, which equals root on its host`
       : ROOT_CAUSES.device;
-  const effect =
-    lockOf(view, app) === null
-      ? `Everyone who can change "${app.name}" could take over the cluster, until an admin runs \`kith cluster:set strict-root=on\``
-      : `Only admins can change "${app.name}"`;
-  return [`"${app.name}" ${found}. ${effect}`];
+  return [`"${app.name}" ${found}. Only admins can change "${app.name}"`];
 }
 
 export function namesFor(reader: Actor): NameOf {

@@ -14,7 +14,7 @@ import {
 export type SettingsState = ReadonlyMap<string, Register<boolean>>;
 export type SettingsView = Pick<
   View,
-  'settings' | 'safeguards' | 'unmigrated' | 'policyAtFounding' | 'standing' | 'checksReleases'
+  'settings' | 'unmigrated' | 'policyAtFounding' | 'standing' | 'checksReleases'
 >;
 
 const NONE: readonly string[] = [];
@@ -35,7 +35,6 @@ function viewOf(state: SettingsState, founded: readonly string[]): SettingsView 
   const policyAtFounding = founded.includes('strict-root') ? 'unrecorded' : 'absent';
   return {
     settings: new Set(CLUSTER_SETTINGS.filter(isOn)),
-    safeguards: new Set([...CLUSTER_SETTINGS.filter(isOn), ...RULES]),
     ...(unmigrated.size > 0 && { unmigrated }),
     ...(!founded.includes('merge-events') && { policyAtFounding }),
     ...(standing !== undefined && { standing }),

@@ -33,8 +33,6 @@ export const rootApps: (view: View) => ReadonlyMap<AppId, RootCause> = remembere
 
 /** Why only admins may change the app, or null. */
 export function lockOf(view: View, app: App): RootCause | null {
-  const own = ownCause(app);
-  if (own?.tag === 'privilege') return own;
   return rootApps(view).get(app.id) ?? null;
 }
 

@@ -120,8 +120,6 @@ export const PROBLEM_PAGES: Readonly<Record<ProblemId, string>> = {
   peer_restored: 'docs/trouble/symptoms.md#problems-that-doctor-reports',
   port_number_taken_twice: 'docs/start/concepts.md#writes-and-network-splits',
   port_published_twice: 'docs/network/ports.md#a-port-that-is-taken',
-  privileged_folder_shared: 'docs/dynos/privileges.md#apps-that-equal-root',
-  privileged_volume_shared: 'docs/dynos/privileges.md#apps-that-equal-root',
   proxy_not_trusted: 'docs/network/addresses.md#behind-a-proxy-or-tunnel',
   published_port_loop: 'docs/network/ports.md#the-inside-port',
   published_port_pending: 'docs/network/ports.md#a-port-that-does-not-open',

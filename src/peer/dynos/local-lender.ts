@@ -3,7 +3,7 @@ import { type Lender, lenderOf } from '../../ledger/containers/network-mode.ts';
 import { isOfType } from '../../dynos/placement/shared-networks.ts';
 import type { PeerState } from '../state.ts';
 import { awaitsMigration } from '../../ledger/settings/fold-settings.ts';
-import type { DynoLife } from '../../dynos/life/life-types.ts';
+import type { DynoLife } from '../../dynos/life/types.ts';
 import type { AppId, DynoId, ProcessType } from '../../ids.ts';
 
 /** Names the local dyno whose network a sidecar joins. Without one, the runtime refuses to start the sidecar. */
@@ -21,14 +21,20 @@ export function withLocalLender(
   return { container: { needsTunnel: false, ...part.container }, lender };
 }
 
-type Sidecar = { readonly dyno: DynoId; readonly app: AppId; readonly type: ProcessType; readonly lender: DynoId };
+type Sidecar = {
+  readonly dyno: DynoId;
+  readonly app: AppId;
+  readonly type: ProcessType;
+  readonly lender: DynoId;
+};
 
 /** The local sidecars whose `tunnel=false` a migration wrote. A site leaves them to its office. */
 export function guessedSidecars({ dynos, fold }: PeerState): readonly Sidecar[] {
   return [...dynos.values()].flatMap(({ dyno, slot: { app, type }, state }) => {
     const owner = fold.view.apps.get(app);
     const container = owner?.containers.get(type);
-    if (container?.settings.isTunnelGuessed !== true || state.tag !== 'up' || owner?.ordered != null) return [];
+    if (container?.settings.isTunnelGuessed !== true || state.tag !== 'up' || owner?.ordered != null)
+      return [];
     const wanted = lenderOf(container);
     const lender = wanted && lenderIn(dynos, wanted)?.dyno;
     return lender === undefined ? [] : { dyno, app, type, lender };

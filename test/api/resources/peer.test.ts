@@ -51,7 +51,7 @@ const view: View = {
   registries: [],
   addresses: new Map(),
   allowedNetworks: [],
-  safeguards: new Set(),
+  settings: new Set(),
   webPorts: null,
   zones: new Map(),
   folders: new Map(),

@@ -111,8 +111,7 @@ test('reports a host that fell back from a damaged version', LONG, async () => {
 describe('a furnished cluster of an old version', { tags: ['postgresql', 'redis', 'zstd'] }, () => {
   const FINISH = ['upgrade:finish', '--confirm', 'upgrade'];
   const old = join(cluster.dir, 'old');
-  const steps = async () =>
-    (await elder.call<UpgradeStepsResource>('/kith/upgrade/steps')).steps;
+  const steps = async () => (await elder.call<UpgradeStepsResource>('/kith/upgrade/steps')).steps;
 
   test(
     'equals a new one after all steps, with no write lost, although its host was killed',
@@ -140,7 +139,7 @@ describe('a furnished cluster of an old version', { tags: ['postgresql', 'redis'
         elder.kill();
         await elder.start();
         await elder.kith(FINISH);
-        await elder.kith(['redis:separate', '--all', '--confirm', 'kith-redis']);
+        await elder.kith(['redis:separate', '--all']);
         expect(await releases()).toBe(before + 1);
         expect(await writer.lost()).toEqual([]);
       }

@@ -19,7 +19,7 @@ test('a backup site reports a disk that refuses writes, until one succeeds', asy
   await using dir = await tempDir();
   const { signal } = new AbortController();
   const link = { id: 'id', name: 'mum', purpose: 'backups', side: 'site' };
-  const view = { members: new Map(), safeguards: new Set(), sites: { links: new Map([['id', link]]) } };
+  const view = { members: new Map(), sites: { links: new Map([['id', link]]) } };
   const siteLinks = {
     serve: vi.fn<(service: unknown, handler: Handler) => void>(),
     reportWith: vi.fn<(part: unknown, make: (link: object) => UsageReport) => void>(),

@@ -33,7 +33,7 @@ async function openStore(folder: string) {
     folder,
     closing: new AbortController().signal,
     log: pino({ enabled: false }),
-    localPeer: { view: () => ({ apps: new Map(), safeguards: new Set() }) },
+    localPeer: { view: () => ({ apps: new Map() }) },
     engine: { connect },
   } as never;
   const store = { id: 'former', key: null, target: { type: 'peer' } } as never;

@@ -65,7 +65,7 @@ test('WAL is synced, and then its catalogue, before the server may delete it', a
   const parts = {
     folder: disk.dir,
     closing: signal,
-    localPeer: { view: () => ({ apps: new Map(), safeguards: new Set() }) },
+    localPeer: { view: () => ({ apps: new Map() }) },
     engine: { connect },
   } as never;
   const files = new StoreFiles(parts, { id: 'a', key: null, target: { type: 'peer' } } as never);

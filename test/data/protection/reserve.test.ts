@@ -150,7 +150,10 @@ test('a copy takes the reserve only on a host that a user named', () => {
   expect(mayUse()).toEqual([false]);
 });
 
-test.each([[[], false], [[1], true]])('the migration names the holder if the hosts in their reserve are %j', (hosts, isNamed) => {
+test.each([
+  [[], false],
+  [[1], true],
+])('the migration names the holder if the hosts in their reserve are %j', (hosts, isNamed) => {
   const { scene } = copied();
   const mayUse = () =>
     planFeeds(scene.ledger.view, scene.id(0)).map((plan) => mayFeedUseReserve(scene.ledger.view, plan));

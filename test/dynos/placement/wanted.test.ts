@@ -84,7 +84,7 @@ function view(...apps: readonly App[]): View {
     registries: [],
     addresses: new Map(),
     allowedNetworks: [],
-    safeguards: new Set(),
+    settings: new Set(),
     webPorts: null,
     zones: new Map(),
     folders: new Map(),

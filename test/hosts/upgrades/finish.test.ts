@@ -102,7 +102,11 @@ test('leaves out the deleted steps that a site reports', () => {
 test('leaves a step out at the sites if the office has declined it', () => {
   const stateWith = (own: UpgradeStepsResource['steps']) =>
     explainSteps([{ id, state: 'pending' }], refusedSteps(own))[0]?.state;
-  expect([steps('declined'), steps('pending'), []].map(stateWith)).toEqual(['declined', 'pending', 'pending']);
+  expect([steps('declined'), steps('pending'), []].map(stateWith)).toEqual([
+    'declined',
+    'pending',
+    'pending',
+  ]);
   expect(explainSteps([{ id, state: 'failed' }], [id])[0]?.state).toBe('declined');
 });
 

@@ -31,7 +31,12 @@ class OldCluster extends Scene {
   }
 
   seenBy({ view } = this.ledger): StepSight {
-    return { ...this.sight, view: { ...view, policyAtFounding: 'absent' }, servers: [], volumeBytes: new Map([[this.volume().id, 3 * 1024 ** 3]]) };
+    return {
+      ...this.sight,
+      view: { ...view, policyAtFounding: 'absent' },
+      servers: [],
+      volumeBytes: new Map([[this.volume().id, 3 * 1024 ** 3]]),
+    };
   }
 
   step(id: string) {
@@ -60,19 +65,16 @@ test.each([{ policy: DEFAULT_POLICY }, {}])(
   },
 );
 
-test.each([null, FIRST_POLICY])(
-  "the pending steps lead to a new cluster's policy (%#)",
-  (policy) => {
-    const old = new OldCluster(policy);
-    old.choose(
-      'apply',
-      listSteps(old.seenBy()).flatMap(({ id, state }) => (state === 'pending' ? id : [])),
-    );
-    old.work();
-    expect(old.ledger.view.protection).toEqual(DEFAULT_POLICY);
-    expect(listSteps(old.seenBy()).filter(({ state }) => state !== 'manual')).toEqual([]);
-  },
-);
+test.each([null, FIRST_POLICY])("the pending steps lead to a new cluster's policy (%#)", (policy) => {
+  const old = new OldCluster(policy);
+  old.choose(
+    'apply',
+    listSteps(old.seenBy()).flatMap(({ id, state }) => (state === 'pending' ? id : [])),
+  );
+  old.work();
+  expect(old.ledger.view.protection).toEqual(DEFAULT_POLICY);
+  expect(listSteps(old.seenBy()).filter(({ state }) => state !== 'manual')).toEqual([]);
+});
 
 test('notes name the apps and the amount of data', () => {
   const old = new OldCluster();
@@ -98,8 +100,7 @@ test.each(['before', 'after'])(
     late.wall += 10_000;
     old.work(late);
     sync(...old.hosts);
-    for (const { view } of old.hosts)
-      expect(view.protection).toEqual(POLICY_OFF);
+    for (const { view } of old.hosts) expect(view.protection).toEqual(POLICY_OFF);
   },
 );
 
@@ -121,7 +122,10 @@ test('a refusal beats a concurrent order, until the step is asked for again', ()
 test('a blocked order fails in time, and is used up', () => {
   const old = new OldCluster();
   old.choose('apply', ['protection']);
-  old.ledger.run({ type: 'upgrade.set', target: { id: appId(9), version: '2.0.0', bundles: {}, mayDowngrade: false } });
+  old.ledger.run({
+    type: 'upgrade.set',
+    target: { id: appId(9), version: '2.0.0', bundles: {}, mayDowngrade: false },
+  });
   old.work();
   expect(old.step('protection')?.state).toBe('queued');
   old.work(old.ledger, BLOCKED_MS_MAX);

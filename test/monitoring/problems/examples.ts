@@ -230,8 +230,6 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
     remedy: { type: 'leave_group', app },
   },
   device_equals_root: { app, devices: '/dev/sda' },
-  privileged_volume_shared: { app, user, kind: 'volume', other },
-  privileged_folder_shared: { app, user, kind: 'folder', other },
   build_failed: { app, id, user },
   release_failed: { app, id, release: 'release-2', label: 'v2', why, isCommand: true, slug: 'slug-1' },
   release_suspect: { app, id, release: 'release-2', label: 'v2', why, previous: 'v1' },

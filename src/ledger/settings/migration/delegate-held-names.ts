@@ -32,7 +32,9 @@ function withDelegation(view: View, held: HeldName, hostDomain: string | null): 
   // A wildcard also needs the zones below it.
   const zone = found.zone.endsWith(`.${name}`) ? found.zone : name;
   const withHost = new ReservedNames(view, hostDomain);
-  const isClusters = withHost.sourceOf(found.zone) === 'dashboard' || withHost.sourceOf(zone) === 'domain';
+  const isClusters =
+    [found.zone, zone].some((each) => withHost.sourceOf(each) === 'dashboard') ||
+    withHost.sourceOf(zone) === 'domain';
   const isOtherApps = zone === found.zone && names.sourceOf(zone) === null;
   const users = view.zones.get(zone) ?? [];
   if (isClusters || isOtherApps || users.includes(owner)) return null;

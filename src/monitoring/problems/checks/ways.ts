@@ -4,14 +4,12 @@ import type { App } from '../../../ledger/apps/app-types.ts';
 import { rangeText } from '../../../ledger/published-ports/port-range.ts';
 import type { View } from '../../../ledger/view.ts';
 import { describeBypass } from '../../../api/ways/describe-way.ts';
-import { fileWays } from '../../../ledger/ways/file-ways.ts';
 import { hostWays } from '../../../ledger/ways/host-ways.ts';
 import { isSurprising, networkWays, type NetworkWay } from '../../../api/ways/network-ways.ts';
 import { rootApps } from '../../../ledger/ways/root-apps.ts';
 import { assertNever } from '../../../step.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
-import { changersOf } from '../../../api/ways/changers-of.ts';
 
 /** Ways past the rules of apps. */
 export function bypassProblems(
@@ -28,11 +26,11 @@ export function bypassProblems(
     );
 }
 
-/** Devices that equal root, and writers that no lock keeps out. */
+/** Devices that equal root. */
 export function privilegeProblems(view: View): readonly Problem[] {
   return liveApps(view)
     .filter(({ id }) => rootApps(view).has(id))
-    .flatMap((app) => [...deviceProblems(app), ...writerProblems(view, app)]);
+    .flatMap(deviceProblems);
 }
 
 function bypassProblem(app: App, way: NetworkWay): Problem | null {
@@ -93,18 +91,4 @@ function deviceProblems(app: App): readonly Problem[] {
       devices: [...new Set(paths)].join(', '),
     }),
   ];
-}
-
-function writerProblems(view: View, app: App): readonly Problem[] {
-  const ways = new Map(fileWays(view, app).map((way) => [`${way.tag} ${way.writer.id}`, way]));
-  return [...ways.values()].flatMap(({ tag: kind, writer }) =>
-    changersOf(view, writer).map((user) =>
-      problem(`privileged_${kind}_shared`, {
-        app: app.name,
-        user,
-        kind,
-        other: writer.name,
-      }),
-    ),
-  );
 }

@@ -33,7 +33,6 @@ type CheckFailing = NamedDyno & Given<'host' | 'why', { excuse?: string | undefi
 type DynoSlowStart = Given<'app' | 'dyno' | 'host', { isFetching: boolean; seconds: number }>;
 type LackedArch = Given<'app' | 'release' | 'arch' | 'why' | 'hint', { hasFailed: boolean }>;
 type RootDevice = Given<'app' | 'devices'>;
-type RootShare = Given<'app' | 'user' | 'kind' | 'other'>;
 type LinkWithoutRight = Given<'app' | 'use' | 'owner' | 'needs' | 'other' | 'command', { remedy: Remedy }>;
 
 const DYNO_CAUSES = [
@@ -332,8 +331,6 @@ export const APP_KINDS = {
       hint: 'If it does not need that, remove the device from its Compose file or pin. For a serial adapter, use its path in /dev/serial/by-id. Only admins can change the app',
     }),
   },
-  privileged_volume_shared: { subject: 'app', severity: 'warning', describe: sharedText },
-  privileged_folder_shared: { subject: 'app', severity: 'warning', describe: sharedText },
 } as const satisfies Kinds;
 
 function stuckText(given: Given<'app' | 'appId' | 'id' | 'name' | 'type', StuckRun>): Description {
@@ -353,13 +350,6 @@ function stuckText(given: Given<'app' | 'appId' | 'id' | 'name' | 'type', StuckR
     hint: `See its output with \`kith logs -a ${app} --dyno ${dyno}\`. ${hint}`,
     remedy: { type: 'stop_dyno', app, dyno },
     record: { title: what, reason, hint, process: type, from: startedAt },
-  };
-}
-
-function sharedText({ app, user, kind, other }: RootShare): Description {
-  return {
-    what: `"${app}" equals root on its host, and ${user} can write to one of its ${kind}s through "${other}"`,
-    hint: `End the share, or that user's access: see \`kith access -a ${other}\``,
   };
 }
 

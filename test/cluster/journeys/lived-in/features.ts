@@ -155,11 +155,7 @@ export const FEATURES: Readonly<Record<string, (owner: Owner) => Promise<void>>>
     await live();
   },
   async 'shorter logs'(owner) {
-    await owner.runs(
-      'cluster:set log-retention=1h',
-      'cluster:set week-of-logs=off',
-      'cluster:set week-of-logs=on log-retention=7d',
-    );
+    await owner.runs('cluster:set log-retention=1h', 'cluster:set log-retention=7d');
   },
   async 'a release that is held back'(owner) {
     await owner.runs('config:set NODE_OPTIONS=--no-such-option -a blog');

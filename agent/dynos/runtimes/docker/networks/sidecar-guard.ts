@@ -26,7 +26,11 @@ export const TUNNELLED = 'tunnelled';
 
 /** Leaves room for `ip`, and for a tunnel with tens of thousands of routes. */
 const MEMORY_BYTES = 128 * 2 ** 20;
-export const WATCH: string = readScript(import.meta.dirname, 'sidecar-guard.pl', { ARMED, FAILED, TUNNELLED });
+export const WATCH: string = readScript(import.meta.dirname, 'sidecar-guard.pl', {
+  ARMED,
+  FAILED,
+  TUNNELLED,
+});
 
 /**
  * Turns a sidecar's network holder into a guard that cuts the shared network when the lender exits. It works without the
