@@ -11,7 +11,7 @@ export default defineCommand({
   },
   flags: { peer: PEER_AS_FLAG },
   details:
-    'Copies the files while the app runs. Then stops the dynos that mount the volume, sends the last changes, and starts the dynos on the destination. Volumes that are mounted together move together, if they belong to one app or all have live copies. A database server switches to a follower there. One that cannot, or a volume that moves to or from an older agent, is stopped for the whole copy. If either host fails during the move, the volume ends up on exactly one of the two. The destination becomes the home to which the volume returns after a failover or a drain, even if the volume is already there.',
+    'Copies the files while the app runs. Then stops the dynos that mount the volume, sends the last changes, and starts the dynos on the destination. Volumes that are mounted together move together, if they belong to one app or all have live copies. A database server switches to a follower there. One that cannot is stopped for the whole copy. If either host fails during the move, the volume ends up on exactly one of the two. The destination becomes the home to which the volume returns after a failover or a drain, even if the volume is already there.',
   async run(context) {
     const { api, screen, args } = context;
     const app = await context.app();

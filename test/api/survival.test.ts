@@ -38,7 +38,6 @@ type Scene = {
   readonly verification?: object;
   readonly held?: object;
   readonly backupOn?: string;
-  readonly format?: number;
   readonly volume?: object;
   readonly app?: object;
   readonly view?: object;
@@ -61,17 +60,8 @@ const [ledger] = clusterWithApp(1) as [TestPeer];
 ledger.run(deploy('one'));
 
 function build(scene: Scene): { view: View; peers: PeerStatus[]; app: App; volume: Volume } {
-  const {
-    hosts = 3,
-    off = [],
-    failover,
-    age = 10,
-    problem,
-    backupOn,
-    pledged,
-    format = pledged ? 17 : 9,
-  } = scene;
-  const roles = { primary: ASH, follower: BIRCH, isInSync: true, witness: 'pi', ...pledged };
+  const { hosts = 3, off = [], failover, age = 10, problem, backupOn, pledged } = scene;
+  const roles = { primary: ASH, follower: BIRCH, isInSync: true, witness: 'pi', waitMs: 30_000, ...pledged };
   const mirror = failover && { isOn: true, peer: 'birch', failover, roles };
   const ready = { createdAt: 0, ready: true, hold: null, from: null, mount: { type: 'web' } };
   const volume = { id: 'v', name: 'data', place: ASH, mirror, ...ready, ...scene.volume } as Volume;
@@ -89,12 +79,11 @@ function build(scene: Scene): { view: View; peers: PeerStatus[]; app: App; volum
       mirrors: { v: { verification: scene.verification, problem } },
     },
     { mirrors: { v: { ageSeconds: age ?? undefined, ...scene.held } } },
-    { format },
   ];
   const peers = names.map((peer, at) => ({
     peer,
     verdict: off.includes(peer) ? 'down' : 'alive',
-    facts: peerFacts(peer, { format: pledged ? 17 : 9, ...facts[at] } as never),
+    facts: peerFacts(peer, { ...facts[at] } as never),
   })) as PeerStatus[];
   const members = new Map(
     names.map((name) => [name, { peer: name, name, state: 'member', since: { ms: 0 } }]),
@@ -155,7 +144,7 @@ test.each<[string, Scene, RegExp, string]>([
   ],
   ['no need for a lease', { ...OUT_OF_SYNC, off: ['pi'] }, /^ash Stops .*10s old$/, 'live_copy_no_failover'],
   ['failover and a pin', { ...AUTO, app: PINNED }, /Stops \(pinned/, 'live_copy_no_failover'],
-  ['no witness', { ...AUTO, off: ['pi'] }, /birch Stops \(no majority/, 'live_copy_no_failover'],
+  ['no witness', { ...AUTO, off: ['pi'] }, /birch Stops \(no host left to renew/, 'live_copy_no_failover'],
   [
     'a dead writer',
     { ...MANUAL, off: ['ash'] },
@@ -186,10 +175,9 @@ test("a database counts its server's follower, and a working history on another 
 test.each<[Scene, Partial<WishChange>, object | string]>([
   [AUTO, {}, { peer: 'birch', ...AUTO }],
   [AUTO, { peer: 'pi' as PeerId }, { peer: 'pi', ...AUTO }],
-  [{ ...AUTO, off: ['birch', 'pi'], format: 8 }, MANUAL, { peer: 'birch', ...MANUAL }],
-  [{ ...AUTO, format: 8 }, { isOn: false }, { isOn: false }],
+  [{ ...AUTO, off: ['birch', 'pi'] }, MANUAL, { peer: 'birch', ...MANUAL }],
+  [AUTO, { isOn: false }, { isOn: false }],
   [{ ...AUTO, hosts: 1 }, MANUAL, { peer: null }],
-  [{ format: 8 }, {}, 'older agent'],
   [{ hosts: 2 }, AUTO, 'three hosts'],
   [{}, { peer: 'ash' as PeerId }, 'has the volume itself'],
 ])('changes the wish of %j by %j', (scene, change, result) => {
@@ -326,9 +314,7 @@ test('puts a new volume where the release runs, and warns if it has no partner t
 });
 
 test('warns when a volume arrives on an architecture that its release lacks', () => {
-  expect(arrivalWarnings(mixed({ arch: 'x64' }, {}, { format: 13 }).arrival).join()).toMatch(
-    /built for x64.*REINDEX/,
-  );
+  expect(arrivalWarnings(mixed({ arch: 'x64' }, {}, {}).arrival).join()).toMatch(/built for x64/);
   expect(arrivalWarnings(mixed({ arch: 'x64' }, {}, { arch: 'x64' }).arrival)).toEqual([]);
 });
 
@@ -349,7 +335,6 @@ test('lets a server change its architecture if the new host can build its script
   expect(obstacle('arm64/trixie', {})).toBeNull();
   expect(obstacle('x64/trixie', {})).toContain('has no arm64 image');
   expect(obstacle('arm64/trixie', { stacks: [] })).toContain('cannot run the stack');
-  expect(obstacle('arm64/trixie', { format: 12 })).toContain('older version');
 });
 
 /** What doctor says about the uplink of one host that is far from the other two. */
@@ -379,7 +364,10 @@ const STATELESS = { app: { volumes: new Map() } };
 test.each<[Parameters<typeof withoutUplink>, string]>([
   [['nobody', AUTO], ''],
   [['ash', {}], 'Elsewhere, stops (volume across the uplink)'],
-  [['ash', AUTO], 'There, stops (no majority left); Elsewhere, comes back by itself after 30s'],
+  [
+    ['ash', AUTO],
+    "There, stops (volume's live copy and witness across the uplink); Elsewhere, comes back by itself after 30s",
+  ],
   [
     ['ash', PATIENT],
     "There, stops (volume's live copy and witness across the uplink); Elsewhere, comes back by itself after 5m",

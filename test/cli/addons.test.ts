@@ -52,7 +52,8 @@ test("addons:destroy requires the owning app's name as confirmation", async () =
   await using api = await StubApi.start();
   api
     .on('POST /actions/addons/resolve', [ADDON])
-    .on(`DELETE /apps/${ADDON.app.id}/addons/${ADDON.id}`, { ...ADDON, state: 'deprovisioned' });
+    .on(`DELETE /apps/${ADDON.app.id}/addons/${ADDON.id}`, { ...ADDON, state: 'deprovisioned' })
+    .on('GET /kith/addon-trash', []);
   const refused = await runKith(['addons:destroy', 'REDIS', '-a', 'blog'], {
     env: { KITH_HOST: api.host, KITH_TOKEN: 'secret' },
   });

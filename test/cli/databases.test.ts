@@ -237,17 +237,6 @@ test('gives a hint if the app has no matching add-on or several', async () => {
   expect(several.stderr).toContain('kith-postgresql-flat-12345 (URL) or other (URL)');
 });
 
-test('pg:info works with an agent that has no statistics, and pg:outliers says why it cannot', async () => {
-  const { api, env } = await stub();
-  api.on('GET /apps/blog/addons', [POSTGRES]);
-  api.on(CONFIG, [{ name: 'DATABASE_URL', value: 'postgres://a:b@c/d' }]);
-  expect(await runKith(['pg:info'], { env })).toMatchObject({
-    status: 0,
-    stdout: expect.stringMatching(/Database: +d\n.*no statistics/s),
-  });
-  expect((await runKith(['pg:outliers'], { env })).stderr).toContain('kith help upgrade');
-});
-
 test('pg:info leaves out the address for a user who may not read config vars', async () => {
   const { api, env } = await stub();
   api.on('GET /apps/blog/addons', [POSTGRES]);
@@ -280,15 +269,14 @@ test('providers:set reads its value from stdin and rejects it as an argument', a
   expect(api.misfits).toEqual([]);
 });
 
-test('providers:run rejects unsupported providers and does not replace a configured server', async () => {
+test('providers:run rejects unsupported providers and shows the agent's refusal', async () => {
   const { api, env } = await stub();
   const unknown = await runKith(['providers:run', 'acme-redis'], { env });
   expect(unknown.stderr).toContain('Supported providers: kith-postgresql and kith-redis');
-  const settings = [{ name: 'server', description: '', set: true }];
-  api.on('GET /kith/providers', [{ id: 'kith-redis', app: null, settings }]);
+  const refusal = { id: 'setup_failed', message: 'It has a server' };
+  api.refuse('POST /kith/providers/kith-redis/actions/set-up', 422, refusal);
   const named = await runKith(['providers:run', 'kith-redis'], { env });
-  expect(named.stderr).toContain('kith providers:unset kith-redis server');
-  expect(api.requests).toHaveLength(1);
+  expect(named).toMatchObject({ status: 1, stderr: expect.stringContaining(refusal.message) });
 });
 
 test('an interrupted dump leaves no file, and a complete one is readable only by its owner', async () => {

@@ -28,6 +28,7 @@ function volumeOf(patch: Partial<VolumeInfoResource> = {}): VolumeInfoResource {
     app: { id: 'app-id', name: 'blog' },
     state: 'ready',
     peer: { id: 'peer-id', name: 'pi' },
+    home: { id: 'peer-id', name: 'pi' },
     mount: { type: 'web', path: '/app/data' },
     created_at: '2026-01-02T03:04:05.000Z',
     bytes: 3 * 1024 ** 2,
@@ -43,6 +44,7 @@ function kith(stub: StubApi, line: string): Promise<Ran> {
 
 test("volumes lists each volume's state, peer and mount", async () => {
   await using stub = await StubApi.start();
+  stub.on('GET /kith/apps/blog/volume-shares', []);
   stub.on(`GET ${AT}`, [volumeOf(), volumeOf({ name: 'more', state: 'moving', mount: null })]);
   expect((await kith(stub, 'volumes')).stdout).toBe(
     'VOLUME  STATE   PEER  MOUNTED AT\n' +
@@ -72,6 +74,7 @@ test('volumes:create and volumes:mount report the result and its effect on dynos
 
 test('volumes:info shows the size, and volumes:move requests a move', async () => {
   await using stub = await StubApi.start();
+  stub.on('GET /kith/apps/blog/volume-shares', []);
   stub.on(`GET ${AT}/data`, volumeOf()).on(`POST ${AT}/data/move`, volumeOf());
   expect((await kith(stub, 'volumes:info data')).stdout).toMatch(/Size: +3 MB/);
   expect((await kith(stub, 'volumes:move data attic')).stderr).toContain('to attic... done');
@@ -155,6 +158,7 @@ test('stores, lists and restores a backup on a peer', async () => {
 
 test('volumes:replicate reports a copy only once it is complete', async () => {
   await using stub = await StubApi.start();
+  stub.on('GET /kith/apps/blog/volume-shares', []);
   const common = {
     peer: ATTIC,
     failover: 'manual',

@@ -124,8 +124,6 @@ describe.each<[string, () => AnyStage]>([
     const stage = create();
     moveAway(stage);
     const { peer } = writerIn(stage);
-    const older = sightIn(stage, () => ({ format: 16 }));
-    expect(planReturns(new Map(), older, peer, { mono: 0, wall: 0 }).records).toEqual([]);
     withReturns(stage).run(1.5 * MINUTE);
     expect(ownedIn(stage).volume).toMatchObject({ place: { peer }, home: { peer } });
   });
@@ -192,7 +190,6 @@ test('volumes wait for a fit home and an app at rest, and stay where a user want
   const cases: readonly [Change, string][] = [
     [() => ({ draining: true }), 'is draining'],
     [() => ({ closing: 'restart' }), 'is stopping'],
-    [() => ({ format: 16 }), 'older version'],
     [() => ({ runtimeDown: 'Docker is off' }), 'cannot start dynos'],
     [() => ({ disk: { freeMiB: 300, totalMiB: 100_000 } }), 'lacks disk space'],
     [() => ({ mirrors: {} }), 'no current copy'],

@@ -1,7 +1,7 @@
 /*
  * A restore point can keep a volume's snapshot in the repository of the cluster's backups. The snapshot is recorded under
- * a schedule for that volume alone, which has ended from the start and so never runs by itself. All code, older agents
- * too, therefore sees a backup of one volume: with that app's permissions, and never a backup of the cluster.
+ * a schedule for that volume alone, which has ended from the start and so never runs by itself. All code
+ * therefore sees a backup of one volume: with that app's permissions, and never a backup of the cluster.
  */
 import type { AppId, VolumeId } from '../../ids.ts';
 import type { View } from '../view.ts';

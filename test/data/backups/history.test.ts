@@ -93,7 +93,7 @@ test('reports a budget that shortens the history', () => {
 
 test("uses the primary's host only if no other has room", () => {
   const host = (peer: string, freeMiB: number) =>
-    ({ peer, verdict: 'alive', facts: { format: 8, disk: { freeMiB, totalMiB: 100_000 } } }) as PeerStatus;
+    ({ peer, verdict: 'alive', facts: { disk: { freeMiB, totalMiB: 100_000 } } }) as PeerStatus;
   const choose = (freeMiB: number) =>
     chooseKeeper(
       { target: null, stores: [] },

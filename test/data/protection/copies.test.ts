@@ -144,7 +144,6 @@ test('does not wait for a dyno that has crashed, or that may wait for its lease'
       policy: { ...DEFAULT_POLICY, hasFailover: phase === 'crashed' },
     });
     scene.facts[0] = {
-      format: 16,
       dynos: [dynoFact(wantedSlot('blog/web.1'), { app, phase, since: scene.now })],
     };
     return scene.settle().volume().mirror?.failover;

@@ -38,9 +38,7 @@ test('--failover auto shortens the wait until the app is reset to the policy', (
 
 test('a live copy shows the wait in force rather than the wanted one', () => {
   const scene = new Scene(3).settle();
-  scene.facts[2] = { format: 16 };
-  expect(waitOf(scene)).toBe(30);
-  scene.facts[2] = {};
+  expect(waitOf(scene)).toBe(300);
   const { id, mirror } = scene.volume();
   const roles = { ...inSync(mirror!.roles!, scene.id(2)), waitMs: 30_000 };
   scene.ledger.run({ type: 'volume.mirror-roles', app, volume: id, base: mirror!.base, roles });

@@ -121,24 +121,6 @@ test('begins failover while a dyno starts, because that restarts nothing', () =>
   expect(scene.settle().volume().mirror?.failover).toBe('auto');
 });
 
-test('makes an older agent restart no dyno that is starting or has just come up', () => {
-  const scene = new Scene(3);
-  const modes = (
-    [
-      ['starting', 600_000],
-      ['up', 59_000],
-      ['up', 60_000],
-    ] as const
-  ).map(([phase, ms]) => {
-    scene.facts[0] = {
-      format: 16,
-      dynos: [dynoFact(wantedSlot('blog/web.1'), { app, phase, since: scene.now - ms })],
-    };
-    return scene.settle().volume().mirror?.failover;
-  });
-  expect(modes).toEqual(['manual', 'manual', 'auto']);
-});
-
 test.for([0, 1])('keeps the leases while a takeover is possible, with host %i away', (host) => {
   const scene = new Scene(3).settle();
   scene.off.add(host);

@@ -55,7 +55,7 @@ export function volumeStage(self = A) {
   onTestFinished(() => end.abort());
   const peers = new Map<string, PeerStatus>();
   const report = (peer: typeof A, facts: Partial<PeerFacts> = {}, verdict: Verdict = 'alive') =>
-    void peers.set(peer, { peer, verdict, facts: peerFacts(peer, { format: 1_000, ...facts }) });
+    void peers.set(peer, { peer, verdict, facts: peerFacts(peer, facts) });
   for (const peer of [A, B, C]) report(peer);
   let shown: View | null = null;
   const localPeer = {

@@ -29,6 +29,7 @@ import { isGuarded, onOneOffMounts } from '../../../src/peer/leases/guards-part.
 import { leaseObstacle } from '../../../src/peer/leases/lease-obstacle.ts';
 import { areWritersLeased } from '../../../src/peer/leases/leased-writers.ts';
 import { onLeaseMessage, releaseExited, tendLeases } from '../../../src/peer/leases/leases-part.ts';
+import { mirroredAt } from '../../../src/peer/leases/volume-terms.ts';
 import { answerAsk } from '../../../src/peer/leases/voter-part.ts';
 import { stepPeer } from '../../../src/peer/step-peer.ts';
 import { beginWork } from '../../../src/peer/work.ts';
@@ -45,6 +46,7 @@ import {
   AUTO,
   B,
   C,
+  IN_SYNC,
   REF,
   VOLUME,
   volumeLedger,
@@ -305,6 +307,19 @@ test('a singleton waits for dynos of its type that run without a lease', () => {
   expect(waits()).toBe(false);
   state.dynos = ChunkedMap.from(state.dynos).with(RIVAL, { ...life, state: { tag: 'up', at: 0 } });
   expect(waits()).toBe(true);
+});
+
+test('a singleton on a volume needs both leases, and dies with the first', () => {
+  const { state, at, vote, asks, ends } = holderOf({ ...WRITER, singleton: true });
+  const base = mirroredAt(state, MOUNT)!.volume.mirror!.base;
+  const pledge = { volume: VOLUME, base, key: '', roles: { ...IN_SYNC, waitMs: 30_000 } };
+  state.pledges = new Map([[VOLUME, { ...pledge, until: -Infinity }]]);
+  at(START);
+  expect(asks()).toEqual([]);
+  state.pledges = new Map([[VOLUME, { ...pledge, until: END - 1 }]]);
+  at(START);
+  vote();
+  expect(ends()).toEqual([END - 1]);
 });
 
 describe('a volume that fails over', () => {

@@ -5,7 +5,6 @@ import type { DynoId, PeerId } from '../../../src/ids.ts';
 import { WARNING_MS } from '../../../src/dynos/leases/lease.ts';
 import { jointKey, type PledgeMessage } from '../../../src/data/live-copies/pledge.ts';
 import type { Command } from '../../../src/ledger/command.ts';
-import { FORMAT_WITH_PLEDGES } from '../../../src/ledger/format.ts';
 import type { Roles } from '../../../src/ledger/volumes/roles-types.ts';
 import { leaseMsOf, WAIT_MS } from '../../../src/data/live-copies/failover-wait.ts';
 import type { Stance } from '../../../src/data/live-copies/stance.ts';
@@ -241,6 +240,20 @@ describe('a writer in sync', () => {
     expect(end()).toBe(-Infinity);
   });
 
+  test('starts no dyno shortly before the end', () => {
+    const { work, at, told } = running();
+    onOneOffMounts(work, { tag: 'mounted', dyno: 'late' as DynoId, mounts: [MOUNT] });
+    at(END - 2 * WARNING_MS);
+    expect(told()).toEqual([END]);
+  });
+
+  test('stops its dynos once another copy takes over', () => {
+    const { run, at, told } = running();
+    run(takeover());
+    at(START + 1);
+    expect(told()).toEqual([END, 'leaseEnding']);
+  });
+
   test('stops its dynos before the end, and gives their guards no time afterwards', () => {
     const { at, hear, told, state } = running();
     at(END - WARNING_MS);
@@ -306,7 +319,7 @@ describe('a writer out of sync', () => {
       const canTell = failing === 'nothing';
       const isUnfilled = failing.endsWith('data');
       const { work, state, mount, at } = hostOf(A, ALONE);
-      state.facts = new Map([B, C].map((peer) => [peer, peerFacts(peer, { format: FORMAT_WITH_PLEDGES })]));
+      state.facts = new Map([B, C].map((peer) => [peer, peerFacts(peer)]));
       const files = new LeaseFiles(await testDir(), null);
       const tellGuard = () => {
         at(START);

@@ -22,7 +22,7 @@ export class Upstream implements Disposable {
     this.#login = login;
   }
 
-  /** Whether the primary is missing writes up to `stamp`. An older agent's primary does not tell, which counts as no. */
+  /** Whether the primary is missing writes up to `stamp`. One without records counts as no. */
   async lacks(stamp: Stamp): Promise<boolean> {
     const reply = await this.#send('HMGET', RECORDS, 'stamp', 'timelines');
     if (reply === null) return false;
