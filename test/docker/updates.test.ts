@@ -155,6 +155,7 @@ test(
   'an update skips a tag that is gone, fails if it answers with errors, and names the way back',
   LONG,
   async () => {
+    await registry.remove('db');
     await ash.kith(['ps:wait', '--strict', ...SHOP]);
     const { status, stderr } = await ash.tryKith(['updates:apply', ...SHOP]);
     expect(stderr).toMatch(/shop-db keeps its image.*To go back with the data.*500/s);
