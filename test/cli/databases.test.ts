@@ -269,7 +269,7 @@ test('providers:set reads its value from stdin and rejects it as an argument', a
   expect(api.misfits).toEqual([]);
 });
 
-test('providers:run rejects unsupported providers and shows the agent's refusal', async () => {
+test('providers:run rejects unsupported providers and shows a refusal', async () => {
   const { api, env } = await stub();
   const unknown = await runKith(['providers:run', 'acme-redis'], { env });
   expect(unknown.stderr).toContain('Supported providers: kith-postgresql and kith-redis');

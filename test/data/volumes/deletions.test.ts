@@ -19,6 +19,7 @@ import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
 import { withFollower } from '../../../src/data/roles/changes.ts';
 import { planVolumes } from '../../../src/data/volumes/plan-volumes.ts';
 import { FileBlobs } from '../../api/file-blobs.ts';
+import { firstRoles } from '../../../src/ledger/volumes/roles.ts';
 import {
   A,
   AT_A,
@@ -347,8 +348,11 @@ test('the ledger refuses a handover under another hold, from another copy, or to
 });
 
 test('neither a move nor a backup is recorded unless the other host has the archive', async () => {
-  const { ledger, parts, report, copying, volume } = await host();
-  report(B, { format: 1 });
+  const { ledger, parts, copying, volume } = await host();
+  // Only a database server's volume is packed for a move.
+  const wish = { engine: 'redis', isOn: true, peer: null, secret: Uint8Array.of(1) } as const;
+  ledger.run({ type: 'volume.replicate', ...REF, wish });
+  ledger.run({ type: 'volume.roles', ...REF, base: 'created', roles: firstRoles(AT_A) });
   Object.assign(parts, { send: fail });
   await expect(copying.move(REF, B)).rejects.toThrow('It failed');
   await expect(copying.store(REF, B)).rejects.toThrow('It failed');
