@@ -70,6 +70,18 @@ describe('with a cluster', () => {
       .map(({ method, path }) => `${method} ${path}`);
 
   test.each([
+    ['kept', 'kith backups'],
+    ['kept:open 3f9a', 'kith backups:restore'],
+    ['addons:trash', 'kith backups'],
+    ['volumes:backups:destroy 3f9a', 'kith backups:destroy'],
+    ['images:check', 'kith updates'],
+    ['updates:undo -a shop', 'kith rollback --with-data -a shop'],
+  ])('`kith %s` is not a command, and leads to `%s`', async (line, meant) => {
+    expect(await kith(line)).toMatchObject({ status: 127, stderr: expect.stringContaining(meant) });
+    expect(changes()).toEqual([]);
+  });
+
+  test.each([
     ['logs -f shop', 'logs --tail -a shop'],
     ['logs --follow --tail 100 -a shop', 'logs --tail --num 100 -a shop'],
     ['container logs -ft --tail=5 shop', 'logs --tail --num 5 -a shop'],

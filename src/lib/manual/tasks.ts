@@ -236,6 +236,16 @@ const DEPLOYS: readonly Task[] = [
     page: 'deploys/updates.md',
   },
   {
+    typed: 'image check',
+    advice: 'To look for newer images, run `kith updates`',
+    page: 'deploys/updates.md',
+  },
+  {
+    typed: 'update undo',
+    advice: 'To undo an update with its data, run `kith rollback --with-data -a APP`',
+    page: 'deploys/updates.md',
+  },
+  {
     typed: `image [${LIST}|${SHOW}], get image`,
     command: 'images',
     isSafe: true,
@@ -548,6 +558,12 @@ const DATA: readonly Task[] = [
     advice:
       'To find and restore a file, run `kith backups --find NAME`. To browse files, run `kith dashboard`. To find a program, run `kith catalogue`',
     page: 'trouble/lost-data.md#find-a-deleted-file',
+  },
+  {
+    typed: 'kept [open|destroy], addon trash|restore|discard, volume backup destroy',
+    advice:
+      'To list backups, the trash and kept data, run `kith backups`. Then give an id to `kith backups:restore ID` or `kith backups:destroy ID`',
+    page: 'data/backups.md#all-copies',
   },
   {
     typed: 'restore|undelete|undo|recover|trash',
