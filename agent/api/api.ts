@@ -31,7 +31,6 @@ import { uuidOf } from '../../src/api/ids.ts';
 import { parseParams } from '../../src/api/parse-params.ts';
 import { headerSafe, pageOf, parseRange } from '../../src/api/range.ts';
 import type { Rangeable } from '../../src/api/range.ts';
-import { mustHaveUpgraded } from '../../src/upgraded.ts';
 import { closeSignal } from '../lib/waiting/close-signal.ts';
 import type { Pushes } from './registry/pushes.ts';
 import type { Addons } from '../../src/interfaces/addons.ts';
@@ -246,11 +245,6 @@ export class ApiRequest {
 
   peers(): readonly PeerStatus[] {
     return this.api.localPeer.peers();
-  }
-
-  /** @param feature completes "an older agent, which ignores …" */
-  mustHaveUpgraded(format: number, feature: string): void {
-    mustHaveUpgraded(this.peers(), format, feature);
   }
 
   isAllowed(permission: Permission, app: App): boolean {

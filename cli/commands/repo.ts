@@ -14,7 +14,7 @@ export default defineCommand({
       Branch: repository.branch ?? 'the default branch',
       ...layoutFacts(await readLayout(context)),
       Status: describeStatus(repository),
-      ...(repository.skip_ci !== undefined && { 'Skip CI': repository.skip_ci ? 'on' : 'off' }),
+      'Skip CI': repository.skip_ci ? 'on' : 'off',
       Skipped: repository.skipped && `${repository.skipped.commit.slice(0, 8)}: ${repository.skipped.reason}`,
       ...(repository.status_error === null ? {} : { 'Git host': repository.status_error }),
       'Connected by': repository.user.email,

@@ -75,7 +75,7 @@ function RecoverDialog({ app, volume, ...opened }: Props & Opened): VNode {
   );
 }
 
-function sourcesOf({ backups = [], unfinished = false }: RecoveryPreviewResource): readonly Option[] {
+function sourcesOf({ backups, unfinished }: RecoveryPreviewResource): readonly Option[] {
   return [
     { value: '', label: 'The newest copy' },
     ...(unfinished ? [{ value: 'none', label: 'Only the data restored so far' }] : []),

@@ -54,7 +54,7 @@ function Progress({ upgrade }: Props): VNode {
 }
 
 function Tools({ upgrade }: Props): VNode {
-  const { state, hosts, key = null } = upgrade;
+  const { state, hosts, key } = upgrade;
   const isUnfinished = state !== 'none' && hosts.some((host) => host.state !== 'done');
   return (
     <>

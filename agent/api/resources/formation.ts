@@ -10,7 +10,6 @@ import {
 } from '../../../src/api/dynos/formation.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { formationEndpoints } from '../../../src/api/endpoints/formation.ts';
-import { FORMAT_WITH_LAST_WORD, FORMAT_WITH_UPKEEP } from '../../../src/ledger/format.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -31,7 +30,6 @@ import { currentRelease } from '../../../src/ledger/releases/current-release.ts'
 import { runsWithoutItsJobs } from '../../../src/ledger/jobs/jobs-of.ts';
 import { declaredVolumes } from '../../../src/ledger/volumes/declared-volume.ts';
 import { heldRelease } from '../../../src/ledger/outcomes/fallback.ts';
-import { haveUpgraded } from '../../../src/upgraded.ts';
 import { idleSize } from '../../../src/api/idle-settings.ts';
 import { mustStrandNoFiles } from '../../../src/outcomes/declared-files.ts';
 
@@ -61,10 +59,9 @@ export const formationRoutes = [
     await request.command({ type: 'formation.autosleep', app: request.app().id, after });
     return showAutosleep(request);
   }),
-  route(formationEndpoints.singleton, (request, { enabled }) => {
-    if (enabled) request.mustHaveUpgraded(FORMAT_WITH_UPKEEP, 'singletons and pins');
-    return setRule(request, { type: 'formation.singleton', on: enabled });
-  }),
+  route(formationEndpoints.singleton, (request, { enabled }) =>
+    setRule(request, { type: 'formation.singleton', on: enabled }),
+  ),
   route(formationEndpoints.pin, pin),
   route(formationEndpoints.unpin, (request) => setRule(request, { type: 'formation.pin', pin: null })),
 ];
@@ -154,7 +151,7 @@ function pausedJobsWarning(app: App): readonly string[] {
 function heldBackWarning(request: ApiRequest, before: App, type: ProcessType): readonly string[] {
   const [held, serving] = [heldRelease(before), currentRelease(before)];
   const isStopped = quantityOf(before, type) > 0 && quantityOf(request.app(), type) === 0;
-  if (!held || !serving || !isStopped || !haveUpgraded(request.peers(), FORMAT_WITH_LAST_WORD)) return [];
+  if (!held || !serving || !isStopped) return [];
   return [
     `${held.label} is held back, but ${type} will come back with that release when you scale it up\n` +
       `To keep the code of ${serving.label}, roll back first: kith rollback -a ${before.name}`,
@@ -202,7 +199,6 @@ function pin(
   if (devices.length > 0) {
     request.mustBeAdmin();
   }
-  request.mustHaveUpgraded(FORMAT_WITH_UPKEEP, 'singletons and pins');
   const peer = peerNamed(request, name);
   mustRunImageOn(request.app(), request.peers(), peer, 'pin the dynos');
   const pinned = { app: request.app(), type: mustFindProcessType(request.app(), request.param('type')) };

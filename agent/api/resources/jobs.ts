@@ -2,7 +2,6 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { jobEndpoints } from '../../../src/api/endpoints/jobs.ts';
 import { jobResource, jobRunResource, type JobResource } from '../../../src/api/dynos/job.ts';
 import type { JobRunResource } from '../../../src/api/dynos/job.ts';
-import { FORMAT_WITH_JOB_PAUSES, FORMAT_WITH_SKIPPED_ENTRYPOINTS } from '../../../src/ledger/format.ts';
 import type { Job } from '../../../src/ledger/jobs/job-types.ts';
 import { jobIdOf, jobsOf, mustFindJob } from '../../../src/ledger/jobs/jobs-of.ts';
 import { mustBeReal } from '../../../src/ledger/settings/standing.ts';
@@ -26,8 +25,6 @@ async function create(
   request: ApiRequest,
   fields: BodyOf<typeof jobEndpoints.create>,
 ): Promise<Reply<JobResource>> {
-  if (fields.skip_entrypoint === true)
-    request.mustHaveUpgraded(FORMAT_WITH_SKIPPED_ENTRYPOINTS, 'skip_entrypoint');
   const id = jobIdOf(request.freshId('job'));
   await request.command({
     type: 'job.add',
@@ -72,7 +69,6 @@ async function pause(
   request: ApiRequest,
   { paused }: BodyOf<typeof jobEndpoints.pause>,
 ): Promise<Reply<{ readonly paused: boolean }>> {
-  if (paused) request.mustHaveUpgraded(FORMAT_WITH_JOB_PAUSES, 'paused jobs');
   await request.command({ type: 'job.pause', app: request.app().id, isPaused: paused });
   return ok({ paused });
 }

@@ -13,7 +13,6 @@ import type { Reply } from '../reply.ts';
 import { endsInput, envOf, splitOf, ttyOf } from '../terminal.ts';
 import { route } from '../router.ts';
 import { unmountedField } from '../../../src/api/dynos/type-mounts.ts';
-import { FORMAT_WITH_SKIPPED_ENTRYPOINTS } from '../../../src/ledger/format.ts';
 import { DOUBT_MS, hasMissedProbe } from '../../../src/hosts/membership/missed-probe.ts';
 import { currentSlug } from '../../../src/ledger/releases/current-release.ts';
 import type { Borrower } from '../../../src/ledger/volumes/lent-volumes.ts';
@@ -31,8 +30,6 @@ async function run(request: ApiRequest, params: Params): Promise<Reply<DynoResou
   const { api, context } = request;
   const app = request.app();
   const grant = request.grant('operate');
-  if (params.skip_entrypoint === true)
-    request.mustHaveUpgraded(FORMAT_WITH_SKIPPED_ENTRYPOINTS, 'skip_entrypoint');
   const asked = { ...oneOffRequest(app, params), dyno: request.freshId('dyno') as DynoId };
   const shell = params.database_shell ?? null;
   const wanted = shell === null ? asked : placeShell(request, { ...asked, isTool: true }, shell);

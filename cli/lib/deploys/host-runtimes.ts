@@ -30,12 +30,12 @@ export async function afterRestarts(
   first: StacksResource,
   only?: string,
 ): Promise<StacksResource> {
-  const names = (first.hosts ?? [])
+  const names = first.hosts
     .filter(({ name, restarts }) => restarts && name === (only ?? name))
     .map(({ name }) => name);
   if (names.length === 0) return first;
   // A host is not listed while it restarts.
-  const isOver = ({ hosts = [] }: StacksResource): boolean =>
+  const isOver = ({ hosts }: StacksResource): boolean =>
     names.every((name) => hosts.some((host) => host.name === name && !host.restarts));
   const wait = async (): Promise<StacksResource> => {
     const deadline = performance.now() + SILENCE_MS;

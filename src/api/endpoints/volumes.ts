@@ -63,7 +63,6 @@ export const volumeEndpoints = {
     needs: 'view',
     result: json<readonly EndedDataResource[]>(),
   }),
-  // A separate endpoint, so that an older agent never makes an empty volume instead.
   keep: post('/kith/apps/:app/unkept-data/volumes', {
     title: "Move a dyno's data into new volumes",
     needs: 'operate',
@@ -144,7 +143,6 @@ export const volumeEndpoints = {
     needs: 'operate',
     result: json<PlacedVolumeResource>(),
   }),
-  // A separate endpoint, so that an older agent never replaces the whole volume instead.
   restorePath: put('/kith/apps/:app/volumes/:volume/files', {
     title: 'Restore a file or folder from an uploaded backup',
     needs: 'operate',

@@ -198,7 +198,7 @@ export async function requireHttpsIfNew(api: Context['api'], project: string): P
 
 /** A program that works under the app's default name moves only on request, because passkeys and clients depend on it. */
 function urlToTell(live: AppUrls, main: ProjectApp | undefined, isReset: boolean): string {
-  const { web_url, best_url = urlToOpen(live) } = live;
+  const { web_url, best_url } = live;
   const isTold = Object.keys(main?.marker.config ?? {}).some(
     (key) => main?.config[key]?.includes(new URL(web_url).hostname) === true,
   );
@@ -222,7 +222,7 @@ async function warnIfUnreachable(
   { project, services }: Plan,
   live: AppUrls,
 ): Promise<void> {
-  if (isOnlyForHosts(live.best_url ?? live.web_url) && services.some(({ type }) => type === 'web')) {
+  if (isOnlyForHosts(live.best_url) && services.some(({ type }) => type === 'web')) {
     const step = (await isRented(api))
       ? `To give it a domain, run \`kith catalogue:set ${project} --url https://DOMAIN\``
       : `Add a domain or run \`kith cluster:set local-names=on\`, then run \`kith catalogue:set ${project}\``;
