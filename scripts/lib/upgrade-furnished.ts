@@ -81,6 +81,7 @@ async function upgrade(cluster: Cluster, { program, file, isBehind }: OldVersion
   await check('During the upgrade');
 
   console.log(await ash.kith(['upgrade:finish', '--confirm', 'upgrade'], LONG));
+  console.log(await ash.kith(['redis:separate', '--all'], LONG));
   await check('During the steps');
   const { steps } = await ash.call<UpgradeStepsResource>('/kith/upgrade/steps');
   if (steps.some(({ state }) => state === 'manual')) {

@@ -204,15 +204,13 @@ test("a pipeline's owner removes an app that she may not view", async () => {
 });
 
 test.for([
-  { isTTY: true, isGuarded: true, answer: 'n', goesOn: false },
-  { isTTY: true, isGuarded: true, answer: 'y', goesOn: true },
-  { isTTY: true, isGuarded: false, answer: 'n', goesOn: true },
-  { isTTY: false, isGuarded: true, answer: 'n', goesOn: true },
+  { isTTY: true, answer: 'n', goesOn: false },
+  { isTTY: true, answer: 'y', goesOn: true },
+  { isTTY: false, answer: 'n', goesOn: true },
 ])('apps:setup shows the postdeploy script for a given database: %j', async (scene) => {
   await using stub = await stubOf();
   await using dir = await tempDir();
   writeFileSync(join(dir.path, 'app.json'), '{"scripts":{"postdeploy":"reset"}}');
-  stub.on('GET /kith/cluster', { safeguards: { 'heroku-push': scene.isGuarded } });
   const world = fakeWorld({ cwd: dir.path, env: { KITH_HOST: stub.host, KITH_TOKEN: 'secret' } });
   const stdin = Object.assign(new PassThrough(), { isTTY: scene.isTTY });
   stdin.write(`${scene.answer}\n`);

@@ -7,6 +7,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { openStore } from '../../agent/hosts/store/store.ts';
 import { ROOT } from '../../scripts/lib/agent-process.ts';
 import { must, run } from '../../scripts/lib/kith.ts';
+import type { ClusterResource } from '../../src/api/hosts/cluster.ts';
 import { decodeOp } from '../../src/ledger/codec.ts';
 import { readBody } from '../../src/ledger/op-body.ts';
 import { eventually } from '../helpers/eventually.ts';
@@ -118,6 +119,14 @@ export function testVersion(version: number, installation?: Installation): void 
     if (version < 5) return;
     const repo = await Repo.create(join(cluster.dir, 'other'), { file: '' });
     expect(await repo.refsAt(ash, 'pushed')).toContain('refs/heads/main');
+  });
+
+  test.runIf(version <= 23)('the migration turns on what the cluster lacked', LONG, async () => {
+    const settings = async () => (await ash.call<ClusterResource>('/kith/cluster')).settings ?? {};
+    await eventually(async () => Object.values(await settings()).every(Boolean), { withinMs: WAIT_MS });
+    // The last fixtures had the settings, and turned one rule off.
+    const events = async () => JSON.stringify(await ash.call('/kith/events'));
+    await eventually(async () => /Turned on the setting/i.test(await events()), { withinMs: WAIT_MS });
   });
 
   test('the old app takes new vars, and a new app can be deployed', LONG, async () => {

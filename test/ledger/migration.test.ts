@@ -127,7 +127,8 @@ test("neither the dashboard's name nor the cluster's domain is delegated", () =>
 
 test('a host that gets only some of the ops fails no certificate, and can finish', () => {
   const names = ['a.example.com', 'b.example.com'];
-  for (let count = 0; count <= holding(names)[0]!.run(MIGRATE).length; count++) {
+  const total = holding(names)[0]!.run(MIGRATE).length;
+  for (let count = 0; count <= total; count++) {
     const [first, other] = holding(names) as [TestPeer, TestPeer];
     other.receive(first.run(MIGRATE).slice(0, count));
     expect(unordered(other)).toEqual([]);

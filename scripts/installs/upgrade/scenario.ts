@@ -67,6 +67,7 @@ async function upgradeUnderTraffic(hosts: Hosts, file: string): Promise<void> {
   assert.deepEqual([await onEach(SETTINGS), await onEach(DYNOS)], [settings, dynos]);
 
   await show(attic, 'kith upgrade:finish --confirm upgrade');
+  await show(attic, 'kith redis:separate --all');
   await check('During the steps');
   await runManualSteps(attic, '');
   await check('During the manual steps');
