@@ -160,6 +160,7 @@ test('tells a stack that a user named from a preset one', async () => {
 test('kith stack says when weekly fixes are off, and how to turn them on', async () => {
   await using api = await withDebian13();
   const env = { KITH_HOST: api.url, KITH_TOKEN: tokenFor(api, 'ann@example.com') };
+  await runKith(['cluster:set', 'patch-stacks=off'], { env });
   expect((await runKith(['stack'], { env })).stdout).toContain('kith cluster:set patch-stacks=on');
   await runKith(['cluster:set', 'patch-stacks=on'], { env });
   const shown = await runKith(['stack'], { env });
@@ -226,7 +227,7 @@ test('stack:hold is done only once the dynos run on the former stack, and --off 
     stderr: expect.stringMatching(/done[^]*no security fixes/),
   });
   expect((await kith('stack')).stdout).toContain('kith stack:hold --off -a blog');
-  expect((await kith('stack:hold --off')).stdout).toContain('takes the new stack at its next restart');
+  expect((await kith('stack:hold --off')).stdout).toContain('is taking the new stack');
   const events = (await kith('events')).stdout;
   for (const line of ['Put the app on hold', 'Ended the hold']) expect(events).toContain(line);
 });

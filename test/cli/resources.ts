@@ -97,7 +97,7 @@ export function buildOf(overrides: Partial<BuildResource> = {}): BuildResource {
     app,
     status: 'succeeded',
     output_stream_url: 'http://elsewhere:1/apps/blog/builds/build-1/output/s3cret',
-    source_blob: { url: null, version: '0b0e75c1aabbccdd', checksum: null },
+    source_blob: { url: null, version: '0b0e75c1aabbccdd', version_description: null, checksum: null },
     release: { id: 'r7' },
     slug: { id: 's' },
     buildpacks: [],

@@ -87,7 +87,7 @@ export function stacksResource(
   peers: readonly PeerStatus[],
   local: EngineStack,
   now: number,
-): StacksResource {
+): Pick<StacksResource, 'stacks' | 'engine'> {
   const { engine: answers, image, present, blob } = local;
   return {
     stacks: [...view.stacks.values()]

@@ -35,11 +35,17 @@ function cluster(changes: object = {}): View {
   } as unknown as View;
 }
 
+/** A host that could not make the helper image, and so stays on processes until it has a stack. */
 function host(name: string, docker: Partial<DockerFact> = {}, verdict: Verdict = 'alive'): OrderPeer {
   const fixed = { arch: 'x64', runtime: 'process', capacity: { memoryMiB: 1_024, cpus: 1 } };
   return {
     verdict,
-    facts: { ...fixed, peer: name as PeerId, name, docker: { state: 'usable', detail: '', ...docker } },
+    facts: {
+      ...fixed,
+      peer: name as PeerId,
+      name,
+      docker: { state: 'usable', detail: '', helpersFailedFor: ORDER.id, ...docker },
+    },
   };
 }
 
@@ -137,7 +143,10 @@ test('a host that requires Docker waits for its first stack', () => {
 
 function current(name: string, docker: Partial<DockerFact> = {}): OrderPeer {
   const runtime = docker.lacksStack === true ? 'docker' : 'process';
-  return { verdict: 'alive', facts: { ...host(name, docker).facts!, runtime } };
+  return {
+    verdict: 'alive',
+    facts: { ...host(name).facts!, runtime, docker: { state: 'usable', detail: '', ...docker } },
+  };
 }
 
 const ONLY = { lacksStack: true };

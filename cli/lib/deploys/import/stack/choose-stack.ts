@@ -1,10 +1,4 @@
-import {
-  CONTAINER_STACK,
-  DEFAULT_STACK,
-  findStack,
-  NEWEST_STACK,
-  type StackSpec,
-} from '../../../../../src/stacks.ts';
+import { CONTAINER_STACK, DEFAULT_STACK, findStack, NEWEST_STACK } from '../../../../../src/stacks.ts';
 import type { Move, StackChoice, Step } from '../move.ts';
 
 /** Only `--stack` changes the stack of an app that an earlier run created. */
