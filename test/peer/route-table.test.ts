@@ -3,7 +3,7 @@ import type { AppId, BlobId, DynoId } from '../../src/ids.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
 import type { RouteTable } from '../../src/network/routing/table.ts';
 import { benches, meet, only, wholeFacts } from './builders.ts';
-import type { Bench, wholeFacts } from './builders.ts';
+import type { Bench } from './builders.ts';
 
 const APP = '00000000-0000-4000-8000-000000000001' as AppId;
 const NUMBER = 61_500;

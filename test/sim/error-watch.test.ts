@@ -17,7 +17,6 @@ import { alarmsAbout, sightOf } from '../monitoring/problems/sights.ts';
 const MINUTE = 60_000;
 const SEEDS = Math.ceil(Number(process.env['KITH_SIM_SEEDS'] ?? 120) / 20);
 
-/** Older agents do not count by page. */
 const traffic = async () => new Map();
 
 test.each([

@@ -1,12 +1,11 @@
 import { expect, test } from 'vitest';
-import { NO_TIMELINE } from '../../../src/ledger/events/fold-timeline.ts';
 import type { BlobId, OpId, ProcessType, ReleaseId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Release } from '../../../src/ledger/releases/release-types.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { wantedSlots } from '../../../src/dynos/placement/wanted.ts';
 import { bareApp } from '../../helpers/bare-app.ts';
-import { FORMAT } from '../../../src/ledger/format.ts';
+import { emptyFold } from '../../../src/ledger/fold.ts';
 
 const release: Release = {
   id: 'releaseaaaaaaaaaaaaaaaaaaaa' as ReleaseId,
@@ -56,46 +55,8 @@ function app(
 
 function view(...apps: readonly App[]): View {
   return {
-    cluster: null,
-    clusterName: '',
-    format: FORMAT,
-    ca: null,
-    members: new Map(),
-    invites: new Map(),
-    tokens: new Map(),
-    credentials: [],
-    formerUsers: new Map(),
-    issued: { passes: new Map(), endings: new Map() },
-    users: new Map(),
-    backups: { checks: new Map(), schedules: new Map(), runs: [] },
-    histories: new Map(),
-    dataKey: null,
+    ...emptyFold().view,
     apps: new Map(apps.map((one) => [one.id, one])),
-    names: new Map(),
-    domains: new Map(),
-    providers: new Map(),
-    https: { domain: null, wildcard: null, failure: null, hook: null },
-    acme: null,
-    upgrade: null,
-    upgradeKey: null,
-    stacks: new Map(),
-    stackOrder: null,
-    channels: new Map(),
-    registries: [],
-    addresses: new Map(),
-    allowedNetworks: [],
-    settings: new Set(),
-    webPorts: null,
-    zones: new Map(),
-    folders: new Map(),
-    pipelines: new Map(),
-    ports: new Map(),
-    promotions: new Map(),
-    requests: new Map(),
-    known: 0,
-    waiting: 0,
-    timeline: NO_TIMELINE,
-    quarantined: new Map(),
   };
 }
 
