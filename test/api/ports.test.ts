@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { dynoFact, wantedSlot } from '../dynos/placement/builders.ts';
 import { startApi } from './harness.ts';
+import { OLDEST_FORMAT } from '../../src/ledger/format.ts';
 
 const AT = '/kith/apps/blog/ports';
 
@@ -57,6 +58,19 @@ test('changing only whom a published port admits keeps where it leads', async ()
   expect(await publish({ ...omitted, allow: 'everyone' })).toMatchObject({ ...target, allow: 'everyone' });
   expect(await publish({ inside: 23, allow: 'home' })).toMatchObject({ inside: 23, proxy_protocol: false });
   expect(await publish(omitted)).toMatchObject(omitted);
+});
+
+test('until the upgrade is finished, only a port that is open already can be limited', async () => {
+  await using api = await startApi();
+  await api.deployedApp();
+  const view = api.localPeer.view.bind(api.localPeer);
+  api.localPeer.view = () => ({ ...view(), format: OLDEST_FORMAT });
+  const publish = async (fields: object): Promise<number> =>
+    (await api.call('POST', '/kith/apps/blog/published-ports', { type: 'web', port: 2222, ...fields }))
+      .status;
+  expect([await publish({ allow: 'home' }), await publish({}), await publish({ allow: 'home' })]).toEqual([
+    409, 201, 201,
+  ]);
 });
 
 test('rejects an out-of-range number, a taken number and an invalid process type', async () => {

@@ -72,11 +72,9 @@ test('ports:publish names a taken port and warns of ufw, and ports lists the ran
   expect((await kith(stub, 'ports:unpublish 53/udp')).stdout).toBe('53-54/udp is no longer published\n');
 });
 
-test('ports:publish opens no limited port while a host would admit everyone to it', async () => {
+test('ports:publish opens no limited port through an agent that would ignore the limit', async () => {
   await using stub = await StubApi.start();
-  stub
-    .on('GET /kith/peers', [{ name: 'attic', state: 'alive', format: 23 }])
-    .on('GET /kith/published-ports', []);
+  stub.on('GET /kith/cluster', {});
   const { stderr } = await kith(stub, 'ports:publish db 5432 --allow home');
-  expect(stderr).toContain('Cannot publish 5432/tcp: "attic" runs an older agent');
+  expect(stderr).toContain('Cannot limit 5432/tcp');
 });

@@ -6,6 +6,7 @@ import type { DynoResource } from '../../src/api/dynos/dyno.ts';
 import type { FormationResource } from '../../src/api/dynos/formation.ts';
 import type { PeerResource } from '../../src/api/hosts/peer.ts';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
+import { FORMAT } from '../../src/ledger/format.ts';
 
 const app = { id: 'app-id', name: 'blog' };
 const user = { id: 'user-id', email: 'ada@example.com' };
@@ -142,6 +143,7 @@ export function peerOf(overrides: Partial<PeerResource> = {}): PeerResource {
     self: true,
     state: 'alive',
     version: '0.1.0',
+    format: FORMAT,
     arch: 'arm64',
     runtime: 'process',
     isolation: 'own session and files',
@@ -151,6 +153,7 @@ export function peerOf(overrides: Partial<PeerResource> = {}): PeerResource {
     cpus: 4,
     memory_mib: 8_000,
     memory_used_mib: 1_024,
+    memory_unreserved_mib: 0,
     memory_in_use_mib: 2_048,
     disk: { free_mib: 10_240, total_mib: 30_720, trouble: null },
     dynos: 2,

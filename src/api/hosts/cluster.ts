@@ -13,27 +13,27 @@ export type ClusterResource = {
   readonly self: { readonly id: string; readonly name: string };
   /** The CA certificate (PEM) that `git` and the Heroku CLI must trust. Null until the ledger has synced. */
   readonly ca_cert: string | null;
-  /** Its SHA-256, for `kith login --fingerprint`. Only `GET /kith/cluster` has it, and older agents omit it. */
+  /** Its SHA-256, for `kith login --fingerprint`. Only `GET /kith/cluster` has it. */
   readonly ca_fingerprint?: string;
   readonly members: readonly { readonly id: string; readonly name: string }[];
   /** The number of ops this peer has. A peer with a lower count than another is behind. */
   readonly writes: number;
-  /** Changes each time the responding agent starts. Older agents omit it. */
-  readonly run?: string;
+  /** Changes each time the responding agent starts. */
+  readonly run: string;
   /** Whether each of the cluster's settings is on. Kith 0.24.0 omits it. */
   readonly settings?: Readonly<Record<string, boolean>>;
   /** `settings`, and the rules that always hold. */
   readonly safeguards: Readonly<Record<string, boolean>>;
-  /** The ports for apps that every host opens besides its own. Older agents omit it. */
-  readonly web_ports?: WebPorts | null;
+  /** The ports for apps that every host opens besides its own. */
+  readonly web_ports: WebPorts | null;
   /** How long hosts keep log lines. */
-  readonly log_retention_hours?: number | null;
-  /** Whether this restored cluster holds back what would harm its original. Older agents omit it. */
-  readonly rehearsal?: boolean;
-  /** False in a restored cluster until its owner confirms. Older agents omit it. */
+  readonly log_retention_hours: number | null;
+  /** Whether this restored cluster holds back what would harm its original. */
+  readonly rehearsal: boolean;
+  /** False in a restored cluster until its owner confirms. Kith 0.24.0 omits it. */
   readonly delete_old_backups?: boolean;
-  /** The cluster's format. A new host needs it, and a downgrade cannot go below it. */
-  readonly format: number;
+  /** The cluster's format. A new host needs it, and a downgrade cannot go below it. Kith 0.24.0 omits it. */
+  readonly format?: number;
   /** Always null. See `format`. */
   readonly needs: { readonly format: number; readonly feature: string } | null;
   /** The responding host's setting `--home`, unless that is `auto`. */

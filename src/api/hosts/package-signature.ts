@@ -2,7 +2,7 @@
 import { createHash, createPublicKey, verify } from 'node:crypto';
 import { PlatformError } from '../../errors.ts';
 
-/** An uploaded file, with the text of its `.sig`. Older clients omit the name. */
+/** An uploaded file, with the text of its `.sig`. The name is optional. */
 export type SignedPackage = {
   readonly sha256: string;
   readonly signature: string;

@@ -27,8 +27,8 @@ export type PeerResource = PeerMirrors & {
   /** Only a removed peer reports `removed`, about itself. It reports all others as `unknown`. */
   readonly state: Verdict | 'unknown' | 'removed';
   readonly version: string | null;
-  /** The version of its data and protocols: see docs/internals/formats.md. Agents before format 6 omit it for all peers. */
-  readonly format?: number | null;
+  /** The version of its data and protocols: see docs/internals/formats.md. */
+  readonly format: number | null;
   readonly arch: string | null;
   readonly runtime: string | null;
   readonly isolation: string | null;
@@ -41,7 +41,7 @@ export type PeerResource = PeerMirrors & {
     readonly api: string | null;
     readonly http: string | null;
   };
-  /** The cluster's ports for apps that the peer listens on. Older agents omit it. */
+  /** The cluster's ports for apps that the peer listens on. Absent until it has been heard from. */
   readonly web_ports?: readonly number[];
   /** 1-minute load average. */
   readonly load: number | null;
@@ -49,11 +49,11 @@ export type PeerResource = PeerMirrors & {
   readonly memory_mib: number | null;
   /** Memory reserved for its dynos. */
   readonly memory_used_mib: number | null;
-  /** What its unsized dynos use beyond their reservations. Older agents omit it. */
-  readonly memory_unreserved_mib?: number | null;
-  /** Memory in use by all processes on the host. Null for older agents. */
+  /** What its unsized dynos use beyond their reservations. */
+  readonly memory_unreserved_mib: number | null;
+  /** Memory in use by all processes on the host. */
   readonly memory_in_use_mib: number | null;
-  /** The disk of the data directory. Null for older agents. */
+  /** The disk of the data directory. */
   readonly disk: {
     readonly free_mib: number;
     readonly total_mib: number;
@@ -145,7 +145,7 @@ function peerResource(
     self: member.peer === self,
     state: stateOf(view, member, status, self),
     version: facts?.version ?? null,
-    format: facts === null ? null : (facts.format ?? 1),
+    format: facts?.format ?? null,
     arch: facts?.arch ?? null,
     runtime: facts?.runtime ?? null,
     isolation: facts?.isolation ?? null,

@@ -8,7 +8,7 @@ import { kindOf, UPGRADE_STEPS } from '../../hosts/upgrades/upgrade-steps.ts';
 import { STEPS_PART, type ReportedStep } from './steps-part.ts';
 
 export const AWAY = 'Away. Its steps can be applied once it is back';
-export const UNREPORTED = 'Has not reported its steps. That needs Kith 0.10.0 there';
+export const UNREPORTED = 'Has not reported its steps yet';
 const OF_A_NEWER_KITH = {
   gain: 'Unknown',
   cost: 'Unknown',

@@ -67,7 +67,7 @@ test('a schedule whose target answers resumes after an hour, with the backups th
   expect(scheduleKey(view, CLUSTER, NAS, NOON)).toEqual({ id: ID, firstAt: NOON });
 });
 
-test('an older agent, which would delete backups, neither joins nor runs a resumed schedule', () => {
+test('a restored cluster has the format that spares the backups of the original', () => {
   const view = restored(ANSWERS);
   expect([isSpared(view, NAS), isSpared(view, folder('/mnt/new'))]).toEqual([true, false]);
   expect(view.format).toBe(FORMAT_WITH_SAFE_DEFAULTS);

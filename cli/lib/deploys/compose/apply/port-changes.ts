@@ -115,7 +115,7 @@ function mayPublish(
   cluster: ClusterResource,
   { port, allow, isNew }: Readonly<{ port: PublishedPlan; allow: string | undefined; isNew: boolean }>,
 ): boolean {
-  const waits = ignoresPortLimits(cluster) || (isNew && cluster.format < FORMAT_WITH_SAFE_DEFAULTS);
+  const waits = ignoresPortLimits(cluster) || (isNew && (cluster.format ?? 0) < FORMAT_WITH_SAFE_DEFAULTS);
   if (!isLimit(allow) || !waits) return true;
   if (options.isRepeated !== true)
     context.screen.warn(
