@@ -17,7 +17,7 @@ import { Stage } from './stage.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import type { Question, Reply } from '../../src/outcomes/judge/step-answers.ts';
 import { VISITS_PER_READ, type RouterLine } from '../../src/outcomes/judge/visits.ts';
-import { routerLogLine } from '../../src/network/routing/log-line.ts';
+import { routerLogLine } from '../../src/lib/reports/router-log-line.ts';
 
 const VISIT = {
   method: 'GET',

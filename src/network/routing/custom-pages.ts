@@ -1,4 +1,4 @@
-import { CODES, type HCode } from './codes.ts';
+import { CODES, type HCode } from '../../lib/reports/router-codes.ts';
 
 export const PAGE_VARS = ['MAINTENANCE_PAGE_URL', 'ERROR_PAGE_URL'] as const;
 export type PageVar = (typeof PAGE_VARS)[number];

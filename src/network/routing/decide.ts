@@ -1,7 +1,7 @@
 import type { DynoId } from '../../ids.ts';
 import { chooseTarget, preferNear, type Draw } from './choose.ts';
 import { shareOf } from './client-of.ts';
-import type { HCode } from './codes.ts';
+import type { HCode } from '../../lib/reports/router-codes.ts';
 import type { RouteApp, RouteTarget } from './table.ts';
 import type { RequestPolicy } from './request-policy.ts';
 

@@ -1,4 +1,4 @@
-import type { HCode } from './codes.ts';
+import type { HCode } from '../../lib/reports/router-codes.ts';
 import type { Rejection } from './http1/http-syntax.ts';
 
 export type ErrorPage = { readonly title: string; readonly text: string };

@@ -1,7 +1,7 @@
 /* Compares what visitors get from a release with what the same pages gave before it. */
 import type { PeerId } from '../../ids.ts';
 import type { LogLine } from '../../monitoring/logs/line.ts';
-import { isBrokenResponse, parseRouterLogLine } from '../../network/routing/log-line.ts';
+import { isBrokenResponse, parseRouterLogLine } from '../../lib/reports/router-log-line.ts';
 import { ERRORS_MIN, PROOF_VISITS, ERROR_RATE, USUAL_VISITS_MIN } from '../limits.ts';
 
 /** How many of the router's newest lines each reading takes. */

@@ -6,8 +6,8 @@ import { trafficShape } from '../../../src/monitoring/metrics/visits/traffic.ts'
 import { parseVisit } from '../../../src/monitoring/metrics/visits/visit.ts';
 import { clientOf } from '../../../src/network/routing/client-of.ts';
 import { realAddress } from '../../../src/network/routing/client-story.ts';
-import { CODES } from '../../../src/network/routing/codes.ts';
-import { routerLogLine, type RequestRecord } from '../../../src/network/routing/log-line.ts';
+import { CODES } from '../../../src/lib/reports/router-codes.ts';
+import { routerLogLine, type RequestRecord } from '../../../src/lib/reports/router-log-line.ts';
 import { unitOf } from '../../../src/prng.ts';
 
 export const MINUTE = 60_000;

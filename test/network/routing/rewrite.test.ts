@@ -5,7 +5,7 @@ import {
   parseRouterLogLine,
   routerLogLine,
   type RequestRecord,
-} from '../../../src/network/routing/log-line.ts';
+} from '../../../src/lib/reports/router-log-line.ts';
 import type { RequestHead } from '../../../src/network/routing/http1/request-head.ts';
 import type { ResponseHead } from '../../../src/network/routing/http1/response-head.ts';
 import {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { ByteWriter } from '../../../src/network/routing/http1/byte-writer.ts';
 import { tellOfClient, type Caller } from '../../../src/network/routing/client-story.ts';
 import { RequestHeadParser, ResponseHeadParser } from '../../../src/network/routing/http1/head-parser.ts';
-import { routerLogLine } from '../../../src/network/routing/log-line.ts';
+import { routerLogLine } from '../../../src/lib/reports/router-log-line.ts';
 import { HOST, parseRequestHead } from '../../../src/network/routing/http1/request-head.ts';
 import { RequestPolicy } from '../../../src/network/routing/request-policy.ts';
 import { leavesOpen, mayShareConnection, risksStrayBody } from '../../../src/network/routing/reuse.ts';

@@ -1,9 +1,9 @@
 import type { AppId } from '../../../../src/ids.ts';
 import { shareOf } from '../../../../src/network/routing/client-of.ts';
 import type { ClientStory } from '../../../../src/network/routing/client-story.ts';
-import { CODES, type HCode } from '../../../../src/network/routing/codes.ts';
+import { CODES, type HCode } from '../../../../src/lib/reports/router-codes.ts';
 import { decide, NO_DYNOS, type Decision, type RouterView } from '../../../../src/network/routing/decide.ts';
-import { routerLogLine } from '../../../../src/network/routing/log-line.ts';
+import { routerLogLine } from '../../../../src/lib/reports/router-log-line.ts';
 import type { RequestHead } from '../../../../src/network/routing/http1/request-head.ts';
 import { forwardRequest, requestIdOf } from '../../../../src/network/routing/http1/rewrite.ts';
 import type { RouteTarget } from '../../../../src/network/routing/table.ts';

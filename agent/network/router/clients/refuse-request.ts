@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Caller } from '../../../../src/network/routing/client-story.ts';
 import type { Rejection } from '../../../../src/network/routing/http1/http-syntax.ts';
-import { routerLogLine } from '../../../../src/network/routing/log-line.ts';
+import { routerLogLine } from '../../../../src/lib/reports/router-log-line.ts';
 import { matchHostname } from '../../../../src/network/routing/match-hostname.ts';
 import { readRefused } from '../../../../src/network/routing/http1/refused-request.ts';
 import { isPublicName } from '../../../../src/network/routing/sni-routing/public-name.ts';

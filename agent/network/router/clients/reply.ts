@@ -1,11 +1,11 @@
-import { CODES } from '../../../../src/network/routing/codes.ts';
+import { CODES } from '../../../../src/lib/reports/router-codes.ts';
 import {
   errorPageHtml,
   NO_SUCH_APP,
   pageForCode,
   pageForRejection,
 } from '../../../../src/network/routing/error-page.ts';
-import type { HCode } from '../../../../src/network/routing/codes.ts';
+import type { HCode } from '../../../../src/lib/reports/router-codes.ts';
 import type { ErrorPage } from '../../../../src/network/routing/error-page.ts';
 import type { Rejection } from '../../../../src/network/routing/http1/http-syntax.ts';
 import { ERROR_HEADER } from '../../../../src/network/routing/http1/rewrite.ts';

@@ -1,6 +1,6 @@
 import type { AppId } from '../../../../src/ids.ts';
 import { roleOf } from '../../../../src/network/routing/http1/header-role.ts';
-import { routerLogLine } from '../../../../src/network/routing/log-line.ts';
+import { routerLogLine } from '../../../../src/lib/reports/router-log-line.ts';
 import { hasNoBody } from '../../../../src/network/routing/http1/response-head.ts';
 import { requestIdOf } from '../../../../src/network/routing/http1/rewrite.ts';
 import type { Inbound } from '../clients/inbound.ts';

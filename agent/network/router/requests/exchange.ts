@@ -1,7 +1,7 @@
 import type { DynoId } from '../../../../src/ids.ts';
 import { makeWay } from '../../../../src/network/routing/make-way.ts';
 import { QUEUE_TIMEOUTS } from '../../../../src/network/routing/dyno-queue.ts';
-import type { HCode } from '../../../../src/network/routing/codes.ts';
+import type { HCode } from '../../../../src/lib/reports/router-codes.ts';
 import type { RequestHead } from '../../../../src/network/routing/http1/request-head.ts';
 import type { ResponseHead } from '../../../../src/network/routing/http1/response-head.ts';
 import { valueOf } from '../../../../src/network/routing/http1/http-syntax.ts';

@@ -1,4 +1,4 @@
-import { CODES, type HCode } from '../../../../src/network/routing/codes.ts';
+import { CODES, type HCode } from '../../../../src/lib/reports/router-codes.ts';
 
 /** How an attempt to reach a dyno, or its peer's router, failed. */
 export type Failure =

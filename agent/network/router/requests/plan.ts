@@ -1,4 +1,4 @@
-import type { HCode } from '../../../../src/network/routing/codes.ts';
+import type { HCode } from '../../../../src/lib/reports/router-codes.ts';
 import type { RouteTarget } from '../../../../src/network/routing/table.ts';
 import type { Failure } from './failures.ts';
 import type { Asker } from './loads.ts';

@@ -4,7 +4,7 @@ import {
   isBrokenResponse,
   parseRouterLogLine,
   type LoggedRequest,
-} from '../../../network/routing/log-line.ts';
+} from '../../../lib/reports/router-log-line.ts';
 
 export type Visit = {
   readonly page: string;

@@ -1,6 +1,6 @@
 import { visibleText } from '../../../lib/text/visible-text.ts';
 import { ByteWriter } from '../http1/byte-writer.ts';
-import { tlsFields } from '../log-line.ts';
+import { tlsFields } from '../../../lib/reports/router-log-line.ts';
 import { SimpleRequest } from './simple-request.ts';
 import type { SimpleResponse } from './simple-response.ts';
 

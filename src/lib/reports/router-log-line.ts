@@ -1,4 +1,4 @@
-import { CODES, type CodeInfo, type HCode } from './codes.ts';
+import { CODES, type CodeInfo, type HCode } from './router-codes.ts';
 
 /** The fields of a router log line. Unknown values are null and logged as empty, as on Heroku. */
 export type RequestRecord = {
