@@ -4,6 +4,8 @@ import { expect, test } from 'vitest';
 import { commandNames, findCommand, namesInHelp } from '../../cli/commands.ts';
 import { DYNO_SIZES } from '../../src/dyno-sizes.ts';
 import { dynoSizeResource } from '../../src/api/dynos/dyno-sizes.ts';
+import { NO_LAYOUT } from '../../src/ledger/apps/layout.ts';
+import { lookAtSteadiness, type SteadySight } from '../../src/api/deploys/steadiness.ts';
 import { runKith, type Ran } from './run-kith.ts';
 import { appOf, buildOf, domainOf, drainOf, dynoOf, formationOf, peerOf, releaseOf } from './resources.ts';
 import { StubApi, type Answer } from './stub-api.ts';
@@ -546,8 +548,7 @@ const CASES: readonly {
   },
   {
     line: 'builds',
-    asks: ['GET /apps/blog/builds', 'GET /kith/apps/blog/layout'],
-    api: { 'GET /apps/blog/builds': [buildOf()] },
+    api: { 'GET /apps/blog/builds': [buildOf()], 'GET /kith/apps/blog/layout': NO_LAYOUT },
     shows: /build-1 +succeeded +0b0e75c1 +ada@example\.com/,
   },
   {
@@ -572,6 +573,7 @@ const CASES: readonly {
         self: { id: 'a', name: 'pi-1' },
         ca_cert: null,
         members: [{ id: 'a', name: 'pi-1' }],
+        settings: {},
       },
     },
     shows: /=== home\n\nId: +c1\n/,
@@ -754,7 +756,7 @@ const CASES: readonly {
   {
     line: 'doctor',
     asks: ['GET /kith/doctor', 'GET /kith/peers/~'],
-    api: { 'GET /kith/doctor': { problems: [], quarantined: [], waiting: 0 } },
+    api: { 'GET /kith/doctor': { problems: [], quarantined: [], losses: [], missing: [], waiting: 0 } },
     shows: 'No problems found.\n',
   },
   {
@@ -764,6 +766,8 @@ const CASES: readonly {
       'GET /kith/doctor': {
         problems: [{ id: 'x', severity: 'error', message: 'pi-2 is down', hint: 'Start its agent' }],
         quarantined: [],
+        losses: [],
+        missing: [],
         waiting: 0,
       },
     },
@@ -781,6 +785,8 @@ const CASES: readonly {
           { id: 'z', severity: 'warning', message: 'Mostly 5xx', hint: 'Roll back', hurts_visitors: true },
         ],
         quarantined: [],
+        losses: [],
+        missing: [],
         waiting: 0,
       },
     },
@@ -803,6 +809,8 @@ const CASES: readonly {
           },
         ],
         quarantined: [],
+        losses: [],
+        missing: [],
         waiting: 0,
       },
     },
@@ -886,6 +894,7 @@ test('ps groups dynos by type, shows their peers and lists unplaced dynos', asyn
       formationOf({ type: 'worker', quantity: 1, command: 'rake' }),
     ])
     .on('GET /kith/apps/blog/unplaced', [{ dyno: 'worker.1', reason: 'no peer has 512 MB free' }])
+    .on('GET /kith/apps/blog/crashes', [])
     .on('GET /kith/apps/blog/usage', [
       { dyno: 'dyno-id', memory_mib: 45.4, memory_quota_mib: 512, load_avg_1m: 0.021 },
     ]);
@@ -963,17 +972,31 @@ test('peers:drain says before it waits that the only host keeps its dynos', asyn
   expect(stderr).toMatch(/pi-1 is the only host.*kith peers:drain pi-1 --off.*\nMoving all dynos/);
 });
 
+/** Lets the stub judge v7's dynos as an agent does. */
+function onSteadiness(
+  stub: StubApi,
+  formation: SteadySight['formation'],
+  look: () => SteadySight['dynos'],
+): void {
+  const sight = { release: releaseOf(7), formation, type: undefined, steadyMs: 0, isPatient: false };
+  stub.on(newest, [releaseOf(7)]).on('GET /apps/blog/formation', formation);
+  stub.on(
+    'GET /kith/apps/blog/releases/r7/*',
+    (_request: unknown, response: { end: (text: string) => void }) =>
+      response.end(
+        JSON.stringify(lookAtSteadiness(new Map(), { ...sight, dynos: look(), wallMs: Date.now() }, 0)),
+      ),
+  );
+}
+
 test('ps:wait returns when all dynos run the newest release', async () => {
   await using stub = await StubApi.start();
   let looks = 0;
-  stub
-    .on(newest, [releaseOf(7)])
-    .on('GET /apps/blog/formation', [formationOf({ quantity: 2 })])
-    .on('GET /apps/blog/dynos', (_request: unknown, response: { end: (text: string) => void }) => {
-      looks += 1;
-      const old = dynoOf({ name: 'web.2', release: { id: 'r6', version: 6 } });
-      response.end(JSON.stringify([dynoOf(), looks < 3 ? old : dynoOf({ name: 'web.2' })]));
-    });
+  onSteadiness(stub, [formationOf({ quantity: 2 })], () => {
+    looks += 1;
+    const old = dynoOf({ name: 'web.2', release: { id: 'r6', version: 6 } });
+    return [dynoOf(), looks < 3 ? old : dynoOf({ name: 'web.2' })];
+  });
   const ran = await kith(stub, 'ps:wait');
   expect(ran).toMatchObject({ status: 0, stderr: expect.stringMatching(/v7\.\.\. done\n$/) });
   expect(looks).toBe(3);
@@ -1001,25 +1024,19 @@ test('ps:wait warns if the app has no code yet', async () => {
 
 test('ps:wait does not count a dyno that a restart or setting has outdated', async () => {
   await using stub = await StubApi.start();
-  stub
-    .on(newest, [releaseOf(7)])
-    .on('GET /apps/blog/formation', [formationOf()])
-    .on('GET /apps/blog/dynos', [dynoOf({ outdated: true })]);
+  onSteadiness(stub, [formationOf()], () => [dynoOf({ outdated: true })]);
   expect((await kith(stub, 'ps:wait --timeout 0s')).stderr).toContain('Not every dyno runs v7');
 });
 
 test('ps:wait fails if a dyno keeps crashing or there are no process types', async () => {
   await using stub = await StubApi.start();
   const crashed = dynoOf({ state: 'crashed', crashes: 4, last_end: 'exited with status 1' });
-  stub
-    .on(newest, [releaseOf(7)])
-    .on('GET /apps/blog/formation', [formationOf()])
-    .on('GET /apps/blog/dynos', [crashed]);
+  onSteadiness(stub, [formationOf()], () => [crashed]);
   const ran = await kith(stub, 'ps:wait');
   expect(ran.status).toBe(1);
   expect(ran.stderr).toContain('web.1 keeps crashing: it exited with status 1');
   expect(ran.stderr).toContain('kith logs --dyno web.1');
-  stub.on('GET /apps/blog/formation', []).on('GET /apps/blog/dynos', []);
+  onSteadiness(stub, [], () => []);
   const idle = await kith(stub, 'ps:wait');
   expect(idle.status).toBe(0);
   expect(idle.stderr).toContain('Nothing to run: v7 declares no process type');
@@ -1124,7 +1141,7 @@ test.each(['tomorrow:set on', 'apps --tomorrow', 'help tomorrow', 'doctor', 'doc
     const against = async (version: string): Promise<Ran> => {
       await using api = await StubApi.start();
       api.on('GET /kith/peers/~', peerOf({ version }));
-      api.on('GET /kith/doctor', { problems: [], quarantined: [] });
+      api.on('GET /kith/doctor', { problems: [], quarantined: [], losses: [], missing: [] });
       return await kith(api, line);
     };
     const usual = await against('0.1.0');

@@ -7,6 +7,7 @@ import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { certificateFor } from '../helpers/certificates.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
+import { NO_LAYOUT } from '../../src/ledger/apps/layout.ts';
 import { appOf, buildOf, peerOf, releaseOf } from './resources.ts';
 import { runKith } from './run-kith.ts';
 import { StubApi, type Recorded } from './stub-api.ts';
@@ -179,6 +180,7 @@ test('builds:create uploads a folder without git-ignored files and streams the b
   await writeFile(join(dir.path, 'secret.env'), 'x');
   let archive = Buffer.alloc(0);
   stub
+    .on('GET /kith/apps/blog/layout', NO_LAYOUT)
     .on('POST /sources', {
       source_blob: { get_url: 'http://elsewhere/sources/s1', put_url: 'http://elsewhere/sources/s1' },
     })
@@ -223,6 +225,7 @@ test('a failed build prints its output and then an error', async () => {
 
 test('builds:create reports a missing folder', async () => {
   await using stub = await StubApi.start();
+  stub.on('GET /kith/apps/blog/layout', NO_LAYOUT);
   const ran = await runKith([
     'builds:create',
     '-a',

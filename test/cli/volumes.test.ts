@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import type { VolumeBackupResource } from '../../src/api/data/volume-backup.ts';
 import type { VolumeInfoResource } from '../../src/api/data/volume.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
+import { NO_LAYOUT } from '../../src/ledger/apps/layout.ts';
 import { runKith, type Ran } from './run-kith.ts';
 import { StubApi, type Recorded } from './stub-api.ts';
 
@@ -59,6 +60,7 @@ test("volumes lists each volume's state, peer and mount", async () => {
 test('volumes:create and volumes:mount report the result and its effect on dynos', async () => {
   await using stub = await StubApi.start();
   stub.on(`POST ${AT}`, volumeOf({ mount: null })).on(`PATCH ${AT}/data`, volumeOf());
+  stub.on('GET /kith/apps/blog/layout', NO_LAYOUT);
   expect((await kith(stub, 'volumes:create data --peer pi')).stderr).toContain('done, on pi');
   expect(stub.sent(`POST ${AT}`).body).toEqual({ name: 'data', peer: 'pi' });
   const { stderr } = await kith(stub, 'volumes:mount data web:/app/data');
