@@ -1109,6 +1109,7 @@ test("stack -a shows an app's stack and that of its next build", async () => {
     stack: { name: 'heroku-24' },
     build_stack: { name: 'container' },
   });
+  api.on('GET /kith/apps/blog/stack-hold', { behind: null });
   const { stdout } = await runKith(['stack', '-a', 'blog'], {
     env: { KITH_HOST: api.host, KITH_TOKEN: 'secret' },
   });

@@ -11,7 +11,6 @@ import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/lib/names/secret-ur
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { stackObstacle } from '../lib/stack-obstacle.ts';
-import { readManifest } from './read-manifest.ts';
 import { SetupFailure } from './setup-failure.ts';
 
 export type ConfigureParts = {
@@ -30,6 +29,7 @@ export async function manifestOf(
   { setup, layout }: App & { readonly setup: Setup },
   signal: AbortSignal,
 ): Promise<AppJson | null> {
+  const { readManifest } = await import('./read-manifest.ts');
   const text = await readManifest(parts.blobs.path(setup.source), signal, undefined, layout?.folder ?? '');
   if (text === null) return null;
   const read = readAppJson(text, setup.review === null ? null : 'review');

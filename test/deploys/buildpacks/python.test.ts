@@ -161,6 +161,7 @@ test(
     const workersOf = async (app: App) => {
       const { outcome, output } = await peer.build(app, {
         'pyproject.toml': '',
+        'a.py': '',
         Procfile: 'web: python a.py\n',
       });
       expect(outcome.status, output).toBe('succeeded');
