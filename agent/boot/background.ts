@@ -17,6 +17,7 @@ import { shareStack } from '../peer/share-stack.ts';
 import { noteStarted } from './poison.ts';
 import type { AllServices } from './user-services.ts';
 import { followUpgrades } from '../hosts/upgrades/follow-upgrades.ts';
+import { keepMigrated } from '../hosts/upgrades/keep-migrated.ts';
 import { feedPages } from '../network/pages/feed-pages.ts';
 import { UnattendedMoves } from '../data/volumes/unattended-moves.ts';
 import { endStaleSessions } from './end-stale-sessions.ts';
@@ -56,7 +57,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
   followOrder(agent);
   endStaleSessions(agent);
   agent.backups.restores.resume(agent.chores);
-  followUpgrades(agent);
+  followUpgrades(agent, () => keepMigrated(agent));
   agent.chores.keep(agent.releaseCheck.chore());
   feedCertificates(agent);
   feedPages(agent, join(agent.config.dir, 'pages.json'));

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import type { PeerId } from '../../src/ids.ts';
-import { FORMAT } from '../../src/ledger/format.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { as, letIn, tokenFor } from './callers.ts';
 import { at, startApi } from './harness.ts';

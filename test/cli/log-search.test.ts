@@ -3,7 +3,6 @@ import { runCli } from '../../cli/lib/line/run-cli.ts';
 import { logReach } from '../../src/api/monitoring/log-reach.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { Member } from '../../src/ledger/cluster/cluster-types.ts';
-import { FORMAT } from '../../src/ledger/format.ts';
 import { logRetentionMs } from '../../src/ledger/log-retention/retention.ts';
 import { startApi, type Harness } from '../api/harness.ts';
 import { eventually } from '../helpers/eventually.ts';

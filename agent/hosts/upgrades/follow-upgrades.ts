@@ -18,7 +18,6 @@ import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
 import type { PeerService } from '../../lib/peer-service/service.ts';
 import { readChoice, updateChoice } from './choice.ts';
-import { keepMigrated, type MigrationParts } from './keep-migrated.ts';
 import { outcomeHere, prepare, type Outcome } from './prepare.ts';
 import { settleTrial } from './trial.ts';
 import type { UpgradeParts } from './upgrade-parts.ts';
@@ -36,7 +35,11 @@ const turnService: PeerService<{ readonly upgrade: string }, boolean> = {
   reply: z.boolean(),
 };
 
-export function followUpgrades(parts: UpgradeParts & MigrationParts & { readonly addons: ServerApps }): void {
+/** @param onSettled called once no trial can send this agent back */
+export function followUpgrades(
+  parts: UpgradeParts & { readonly addons: ServerApps },
+  onSettled?: () => void,
+): void {
   const { config, localPeer, chores } = parts;
   const startedAt = performance.now();
   const isHolding = ({ reports }: Upgrade): boolean =>
@@ -67,7 +70,7 @@ export function followUpgrades(parts: UpgradeParts & MigrationParts & { readonly
     async run() {
       if (phase === 'trial') {
         phase = (await settleTrial(parts)) ? 'following' : 'switching';
-        if (phase === 'following') keepMigrated(parts);
+        if (phase === 'following') onSettled?.();
       }
       if (phase === 'following' && (await takeStep())) phase = 'switching';
       if (phase === 'switching') parts.startOver('switch');

@@ -1,4 +1,4 @@
-import type { PeerId } from '../../../ids.ts';
+import type { AppId, PeerId, ProcessType } from '../../../ids.ts';
 import { mayCopyUseReserve } from '../../../lib/limits/disk-reserve.ts';
 import type { App } from '../../apps/app-types.ts';
 import { updateContainer } from '../../containers/decide-container.ts';
@@ -29,8 +29,8 @@ export function spareSidecars(fold: Fold): readonly OpDraft[] {
   });
 }
 
-function isCheckedVpn(view: View, { app: id, type }: Lender): boolean {
-  const app = view.apps.get(id as App['id']);
+function isCheckedVpn(view: View, lender: Lender): boolean {
+  const [app, type] = [view.apps.get(lender.app as AppId), lender.type as ProcessType];
   if (app?.containers.get(type)?.privileges?.some(managesNetwork) !== true) return false;
   return checksOf(app, currentSlug(app), type).checks.length > 0;
 }

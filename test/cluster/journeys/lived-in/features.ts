@@ -223,7 +223,7 @@ export const FEATURES: Readonly<Record<string, (owner: Owner) => Promise<void>>>
   async 'a site'(owner) {
     const box = owner.lab.host(3);
     await box.start(['--join', await owner.reads('sites:add leeds')]);
-    await owner.runs('sites:deploy --first leeds --wait 0 -a blog');
+    await owner.runs('sites:deploy --first leeds --wait 0 --go-back always -a blog');
     await owner.reaches(undefined, owner.lab.network.address(box.index));
     await owner.runs('sites:deploy --off -a blog', 'sites:remove leeds --confirm leeds');
     box.retire();
