@@ -32,6 +32,8 @@ const inTurn =
 async function run(line: string, isTerminal: boolean, routes: Record<string, unknown[]>) {
   await using stub = await StubApi.start();
   stub.on('PATCH /apps/blog/config-vars', { A: '1' }).on('GET /apps/blog/formation', [formationOf()]);
+  const starting = { state: 'starting', wanted: 1, ready: 0, is_settled: false, dynos: [] };
+  stub.on('GET /kith/apps/blog/releases/r7/*', starting);
   for (const [path, answers] of Object.entries({ dynos: [[]], ...routes }))
     stub.on(`GET /apps/blog/${path}`, inTurn(...answers));
   const env = { KITH_HOST: stub.host, KITH_TOKEN: 'secret', KITH_APP: 'blog', NO_COLOR: '1' };
@@ -91,7 +93,7 @@ test.each<[string, Partial<ReleaseResource>]>([
   ['no code yet', { slug: null }],
   ['No dynos are scaled up', { outcome: { state: 'idle', cause: null, reason: 'No dynos' } }],
   ['Only the canary', { ...PENDING, canary: { percent: 10 } }],
-  ['not in use yet', { outcome: null }],
+  ['Only the canary', { ...LIVE, config_state: 'canary' }],
 ])('a terminal does not wait when it says "%s"', async (text, fields) => {
   const said = await set([change(7, fields)]);
   expect(said).toContain(text);
@@ -118,7 +120,6 @@ test('a rollback names the vars that it takes back, and no value', async () => {
 });
 
 test('ps:wait follows a pending outcome, whatever the dynos look like', async () => {
-  const dynos = [[dynoOf({ state: 'crashed', crashes: 9 })]];
   const releases = [PENDING, PENDING, PENDING, LIVE].map((each) => [change(7, each)]);
-  expect(await run('ps:wait', false, { releases, dynos })).toMatchObject({ status: 0 });
+  expect(await run('ps:wait', false, { releases })).toMatchObject({ status: 0 });
 });

@@ -202,8 +202,7 @@ test('a path that has a volume keeps it, and the web port stays', async () => {
   await deployAsBefore();
   for (let run = 0; run < 2; run += 1) {
     const { said } = await up(STORED, { flags: ['--allow=folders'] });
-    expect(said).toContain('x-kith.folders');
-    expect(said).toContain('127.0.0.1:1');
+    expect(said).toContain('deploy 127.0.0.1:1/vpn');
     const { port, privileges = [] } = (await api.call('GET', WEB)).body as ContainerResource;
     expect([port, privileges]).toEqual([7777, []]);
     expect((await api.call('GET', '/kith/apps/shop-vpn/volumes')).body).toMatchObject([
@@ -215,8 +214,8 @@ test('a path that has a volume keeps it, and the web port stays', async () => {
 
 test('x-kith.folders replaces the volume of a path', async () => {
   await deployAsBefore();
-  await up(`${STORED}, x-kith: { folders: { /data: true } }`, { flags: ['--allow=folders'] });
-  expect((await api.call('GET', WEB)).body).toMatchObject({
-    privileges: [{ kind: 'folder', path: '/data' }],
+  const { said } = await up(`${STORED}, x-kith: { folders: { /data: true } }`, {
+    flags: ['--allow=folders'],
   });
+  expect(said).toMatch(/unmount the volume dir-srv-shop.*grant folder=srv-shop:\/data/s);
 });

@@ -8,7 +8,15 @@ const watchOf = (type: string, end: string, hasBeenUp: boolean): ServiceWatch =>
   app: 'sync',
   mayEnd: false,
   hasBeenUp,
-  dynos: [dynoOf({ type, name: `${type}.1`, state: 'crashed', last_end: end })],
+  dynos: [
+    dynoOf({
+      type,
+      name: `${type}.1`,
+      state: 'crashed',
+      last_end: end,
+      ...(type !== 'web' && end === SUCCESS && { ended: true }),
+    }),
+  ],
   wanted: 1,
   state: 'starting',
   release: releaseOf(7),
