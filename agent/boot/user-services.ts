@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { FORMAT_WITH_BUNDLE_CHAINS } from '../../src/ledger/format.ts';
 import { AgentBackups } from '../data/backups/backups.ts';
 import { AgentHistories } from '../data/backups/wal-history/histories.ts';
 import { AgentKeptData } from '../data/backups/kept/kept-data.ts';
@@ -225,8 +224,6 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
           ({ app, message }) => (app.id === id ? message : []),
         );
     },
-    canChainBundles: () =>
-      localPeer.peers().every(({ facts }) => (facts?.format ?? 1) >= FORMAT_WITH_BUNDLE_CHAINS),
   });
   agent.collector.include(git, builds, shared.siteFiles);
   const tls = openTls(agent);

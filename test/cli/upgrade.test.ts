@@ -35,6 +35,7 @@ function answer(archs: readonly string[], url: string | null): void {
     version: null,
     state: 'none',
     hosts: archs.map((arch) => ({ id: arch, name: arch, arch, version: RUNNING, state: 'idle', note: '' })),
+    key: null,
     releases: { url, check: false, latest: null },
   };
   api.on('GET /kith/upgrade', upgrade).on('PUT /kith/upgrade', upgrade).on('PUT /kith/upgrade/bundles/*', {});

@@ -19,8 +19,6 @@ import { commitSubject } from '../../../src/lib/text/plain-text.ts';
 export type DeployParts = {
   readonly localPeer: Pick<LocalPeer, 'view'>;
   readonly blobs: Blobs;
-  /** Whether every member can read a history that consists of several bundles. */
-  readonly canChainBundles: () => boolean;
   readonly builds: Pick<Builds, 'run'>;
   readonly releases: Pick<Releases, 'finish' | 'watch'>;
 };
@@ -121,7 +119,7 @@ async function build(
   if (!isWhole)
     say('       This clone is shallow: its files are deployed, but its history is not kept for `git fetch`.');
   // Store the history before building, so that any peer can accept the next push after the release.
-  const earlier = parts.canChainBundles() ? (branch?.bundles ?? []) : [];
+  const earlier = branch?.bundles ?? [];
   const history = isWhole
     ? await storeHistory(parts, { ref: update.ref, commit: update.new }, push.quarantine, earlier)
     : { bundle: null };

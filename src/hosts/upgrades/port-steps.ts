@@ -1,11 +1,11 @@
-import { FORMAT_WITH_SAFE_DEFAULTS } from '../../ledger/format.ts';
 import { earlierPorts } from '../../ledger/published-ports/earlier-ports.ts';
 import { portAccess } from '../../ledger/published-ports/port-access.ts';
 import { rangeText } from '../../ledger/published-ports/port-range.ts';
 import { EVERYONE } from '../../ledger/published-ports/published-types.ts';
 import { withInherited } from '../../ledger/pipelines/review-rules.ts';
-import { pendingUnless, whyTooOld } from './step-notes.ts';
+import { pendingUnless } from './step-notes.ts';
 import type { Difference, StepSight, UpgradeStep } from './step-types.ts';
+import { hostOfPreviousRelease } from '../../previous-release.ts';
 
 export const PORT_STEPS = {
   'close-ports': {
@@ -35,5 +35,7 @@ function findOpenPorts(sight: StepSight): readonly Difference[] {
       : `Closes to others: ${closing.join(', ')}`,
     ...(staying.length === 0 ? [] : [`Stays public: ${staying.join(', ')}`]),
   ];
-  return [pendingUnless(whyTooOld(sight, FORMAT_WITH_SAFE_DEFAULTS), notes.join('. '))];
+  const older = hostOfPreviousRelease(sight.peers);
+  const obstacle = older === undefined ? null : `First upgrade "${older}", or remove it if it is gone`;
+  return [pendingUnless(obstacle, notes.join('. '))];
 }

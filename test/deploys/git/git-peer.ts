@@ -38,7 +38,6 @@ export async function openGitPeer(
     builds: peer.builds,
     releases: { finish: async () => ({ isReleased: true, postdeploy: null }), watch: async () => true },
     log: pino({ level: 'silent' }),
-    canChainBundles: () => !others.includes('older'),
     gitHolders: () => ids,
   });
   const pushes = { begun: 0, left: 0 };

@@ -14,10 +14,10 @@ vi.setConfig({ testTimeout: 240_000 });
 
 const MIB = 1024 ** 2;
 
-test('stores only new commits, unless the history was rewritten or a member is older', async () => {
+test('stores only new commits, unless the history was rewritten', async () => {
   const [host, mesh] = [new FakeHost(), new MemoryMesh()];
   await using a = await openGitPeer('a', host, mesh);
-  await using b = await openGitPeer('b', host, mesh, ['a', 'older']);
+  await using b = await openGitPeer('b', host, mesh, ['a']);
   const app = host.createApp('blog');
   await using copy = await workingCopy();
   const pushTo = async (peer: typeof a) => {
@@ -38,8 +38,6 @@ test('stores only new commits, unless the history was rewritten or a member is o
   await using clone = await workingCopy();
   await clone.git('pull', b.url(app), 'main');
   expect(await clone.git('log', '--format=%H')).toEqual(await copy.git('log', '--format=%H'));
-  await copy.commit({ note: 'three' });
-  expect(await pushTo(b)).toEqual({ bases: 0, isSmall: false });
 });
 
 test('rejects a commit above the size limit before storing or unpacking it', async () => {

@@ -115,7 +115,7 @@ function closedNote({ first, count, transport }: Mapping): string {
   return `Only the project's services can reach port ${numbersText(first, count)}${transport === 'tcp' ? '' : `/${transport}`}`;
 }
 
-function obstacleOf({ transport, first, outside, count, reach }: Mapping): string | null {
+function obstacleOf({ transport, outside, count, reach }: Mapping): string | null {
   const last = outside + count - 1;
   if (transport !== 'tcp' && transport !== 'udp') return 'Kith carries only TCP and UDP';
   if (reach.tag === 'loopback')
