@@ -21,7 +21,6 @@ export class OwnerStage extends MirrorStage {
 
   constructor(peers: number, seed = 1) {
     super(peers, seed, [], 1 + (seed % 2));
-    this.do(this.peer(0), { type: 'settings.set', changes: { 'strict-takeovers': true } });
     this.run(1_000);
     // The rules of an automatic failover are stricter than a command can keep.
     this.files.mayFork = true;

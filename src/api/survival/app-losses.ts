@@ -56,7 +56,7 @@ export function wouldFailOver({ view, peers, servers }: Scene, owned: OwnedVolum
 }
 
 export function appLossOf(
-  { view, peers }: Scene,
+  { view }: Scene,
   app: App,
   whyStops: string | null,
   isLost: (host: PeerId) => boolean,

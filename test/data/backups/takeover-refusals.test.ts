@@ -20,9 +20,8 @@ import { type ProcessType, slotKey } from '../../../src/ids.ts';
 const RUNNING = { isOn: true, obeys: true, apps: [app] };
 
 /** Host 0 has the volume, and host 1 its live copy. */
-function outage(hosts: number, off: readonly number[], isStrict = true): Scene {
+function outage(hosts: number, off: readonly number[]): Scene {
   const scene = new Scene(hosts);
-  scene.ledger.run({ type: 'settings.set', changes: { 'strict-takeovers': isStrict } });
   scene.replicate({ peer: scene.id(1) });
   const volume = scene.settle().volume();
   const fact = { copy: mirrorOf(volume)!.copy, ageSeconds: 5 };

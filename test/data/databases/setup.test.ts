@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { peerFacts } from '../../dynos/placement/builders.ts';
 import { chooseHost, hostNear, type ServerHost } from '../../../src/data/databases/setup/choose-host.ts';
 import { nextSetupStep, setupRefusal } from '../../../src/data/databases/setup/plan-setup.ts';
 import {
@@ -40,7 +41,7 @@ function host(name: string, memoryMiB: number, hasPrograms: boolean | null = tru
   const arch = name.startsWith('pi') ? 'arm64' : 'x64';
   return {
     hasPrograms,
-    facts: { peer: name as PeerId, name, arch, runtime: 'process', draining: false, dynos: [], capacity },
+    facts: peerFacts(name as PeerId, { name, arch, runtime: 'process', capacity }),
   };
 }
 

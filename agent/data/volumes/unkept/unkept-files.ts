@@ -154,8 +154,8 @@ export function openUnkeptFiles({ mesh, localPeer, closing, watch, keeper, trash
       return (await Promise.all(answers)).flat();
     },
     async hide(id, type, folder) {
-      const hosts = alive().filter(
-        (host) => hasTrash(host) && host.facts?.dynos.some((each) => each.app === id && each.type === type),
+      const hosts = alive().filter((host) =>
+        host.facts?.dynos.some((each) => each.app === id && each.type === type),
       );
       const answers = (folder.length > UNKEPT_PATH_LENGTH_MAX ? [] : hosts).map(async ({ peer }) => {
         const asked =

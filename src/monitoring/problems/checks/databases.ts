@@ -30,7 +30,7 @@ export function serverProblems(
 ): readonly Problem[] {
   return servers.flatMap((server) => [
     ...flawsOf(server),
-    ...leftoversOf(view, peers, server, scripts?.known(server) ?? null),
+    ...leftoversOf(view, server, scripts?.known(server) ?? null),
     ...outageOf(view, server, peers, looks),
     ...gapsOf(server, hostCount(view) <= 1),
     ...stallsOf(view, server, peers),
@@ -66,12 +66,7 @@ function* flawsOf(server: WatchedServer): Generator<Problem> {
 }
 
 /** Old scripts and shared Redis servers, unless an admin has declined to mend them. */
-function* leftoversOf(
-  view: View,
-  peers: readonly PeerStatus[],
-  server: WatchedServer,
-  scripts: ScriptsVerdict | null,
-): Generator<Problem> {
+function* leftoversOf(view: View, server: WatchedServer, scripts: ScriptsVerdict | null): Generator<Problem> {
   const flaw = scripts?.tag === 'other' ? scripts.flaw : null;
   const isOffered = (kind: string): boolean =>
     view.steps?.get(`${kind}:${server.app.name}`)?.tag !== 'declined';
