@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { RolloutResource } from '../../src/api/sites/rollout.ts';
 import { realName } from '../../src/lib/settings/dotted-names.ts';
 import { exactDuration, parseDuration } from '../../src/lib/text/duration.ts';
-import { UsageError } from '../lib/line/cli-error.ts';
+import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { stoppedSites } from '../../src/api/sites/stopped-sites.ts';

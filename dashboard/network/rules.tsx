@@ -99,7 +99,7 @@ export function Rules({ app }: AppProps): VNode {
             ),
         }}
       />
-      {routing.data !== undefined && !('compression' in routing.data.rules) && (
+      {routing.data !== null && !('compression' in routing.data.rules) && (
         <p class="muted">Compression is {routing.data.compression_default} by default.</p>
       )}
       {ways.length > 0 && (

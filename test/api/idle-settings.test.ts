@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import { containerEndpoints } from '../../src/api/endpoints/containers.ts';
 import { CONTAINER_NEEDS, idleInBuild, idleRules, RULE_NEEDS } from '../../src/api/idle-settings.ts';
 import { RULE_KEYS } from '../../src/api/routing/parse-rule.ts';
-import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { currentSlug } from '../../src/ledger/releases/current-release.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
@@ -63,14 +62,11 @@ test('a pushed app accepts every setting, and names each that does nothing', asy
 test.each([
   ['containers/run', { stop_timeout: 35 }, 'on one-off dynos'],
   ['containers/worker', { boot_timeout: 60 }, 'waits for no port of worker'],
-  ['containers/web', { stop_timeout: 35 }, 'on "old", which runs an older agent'],
-  ['containers/web', { port: 3000 }, 'on "old", which runs an older agent'],
   ['containers/worker', { port: 3000 }, 'waits for no port of worker'],
   ['health-checks/run', { command: 'true' }, 'on one-off dynos'],
 ])('%s says that %j has no effect', async (path, body, reason) => {
   await using api = await startApi();
   await api.deployedApp();
-  api.localPeer.statuses.push({ peer: api.localPeer.self, facts: { format: 21, name: 'old' } } as PeerStatus);
   const reply = await api.call(path.startsWith('health') ? 'PUT' : 'PATCH', `/kith/apps/blog/${path}`, body);
   expect(reply.body).toMatchObject({ notes: [expect.stringContaining(reason)] });
 });

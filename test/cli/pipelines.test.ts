@@ -81,6 +81,7 @@ test("pipelines:promote targets the next stage, waits and reports each app's res
     release: status === 'pending' ? null : { id: 'release-id' },
     status,
     error_message: status === 'failed' ? 'Its release command failed' : null,
+    outcome: null,
   });
   let asked = 0;
   let end: PromotionTargetResource['status'] = 'succeeded';

@@ -53,6 +53,8 @@ export function dynoOf(overrides: Partial<DynoResource> = {}): DynoResource {
     app,
     release: { id: 'r7', version: 7 },
     attach_url: null,
+    crashes: 0,
+    last_end: null,
     peer: { id: 'peer-a', name: 'pi-1' },
     ...times,
     ...overrides,
@@ -67,6 +69,7 @@ export function formationOf(overrides: Partial<FormationResource> = {}): Formati
     command: 'node server.js',
     quantity: 1,
     size: 'Basic',
+    dyno_size: { id: 'size-id', name: overrides.size ?? 'Basic' },
     ...times,
     ...overrides,
   };

@@ -29,7 +29,7 @@ export type HttpsResource = {
   } | null;
 };
 
-export function httpsResource(view: View): HttpsResource {
+export function httpsResource(view: View): Omit<HttpsResource, 'local_root'> {
   const { domain } = view.https;
   const pair = pairInUse(view.https);
   const root = domain?.authority?.cert ?? null;
