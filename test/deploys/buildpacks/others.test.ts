@@ -215,10 +215,10 @@ test(
     const fresh = peer.localPeer.createApp('fresh');
     expect(await used(fresh, tools)).toEqual(['python']);
     expect(await used(fresh, { ...tools, ...withAssetTool('true') })).toEqual(['nodejs', 'python']);
-    const older = peer.localPeer.createApp('older');
+    const imported = peer.localPeer.createApp('imported', IMPORTED);
     const both = { ...tools, Procfile: 'web: node app.js\nworker: python3 app.py\n', 'app.js': '' };
-    expect(await used(older, both)).toEqual(['nodejs']);
-    expect(await used(older, tools)).toEqual(['nodejs']);
+    expect(await used(imported, both)).toEqual(['nodejs']);
+    expect(await used(imported, tools)).toEqual(['nodejs']);
     expect(await used(peer.localPeer.createApp('strict'), both)).toEqual(['python', 'nodejs']);
   },
 );

@@ -189,7 +189,11 @@ test('explains why a Ruby app cannot run', { timeout: PACK_MS, tags: ['ruby'] },
   expect(await said(files)).toContain(`This app requires Ruby 2.1.0, but the stack has ${ruby}.`);
   const bare = { ...appOf('http://127.0.0.1:1', ruby, []), Procfile: 'web: bundle exec unicorn\n' };
   expect(await said(bare)).toContain('The Procfile runs "unicorn", which no installed gem provides.');
-  const task = await peer.build(app, { ...bare, Procfile: 'web: ruby app.rb\ndocs: bundle exec yard' });
+  const task = await peer.build(app, {
+    ...bare,
+    'app.rb': '',
+    Procfile: 'web: ruby app.rb\ndocs: bundle exec yard',
+  });
   expect(task.output).toContain('The Procfile runs "yard"');
   expect(task.outcome.status).toBe('succeeded');
 });

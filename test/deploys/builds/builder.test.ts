@@ -9,6 +9,7 @@ import { eventually } from '../../helpers/eventually.ts';
 import { Gate } from '../../helpers/gate.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
 import { openBuildPeer, tarFiles, writeFiles } from './build-peer.ts';
+import { IMPORTED } from './fake-host.ts';
 import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import { slugOf } from '../../ledger/builders.ts';
 
@@ -99,7 +100,7 @@ test("creates a slug, release and build record, with output like Heroku's", asyn
 test('dates a slug after all earlier ones, and its variant alike', async () => {
   await using peer = await openBuildPeer();
   const app = peer.localPeer.createApp('blog');
-  const files = { Procfile: 'web: x' };
+  const files = { Procfile: 'web: echo x' };
   const fileTimes = { givenMs: 4e12, firstMs: 4e12, lastMs: 4e12 };
   peer.localPeer.rollback(app.id, { ...slugOf('from a clock that is ahead'), fileTimes });
   await peer.build(app, files);
@@ -115,7 +116,7 @@ test('builds one slug for all database servers with the same scripts', async () 
   await using peer = await openBuildPeer();
   const one = peer.localPeer.createApp('one');
   const two = peer.localPeer.createApp('two');
-  const files = { Procfile: 'web: x', 'b/c': '1', a: '2' };
+  const files = { Procfile: 'web: echo x', 'b/c': '1', a: '2' };
   for (const app of [one, two, two]) {
     peer.localPeer.setConfig(app.id, { [PROVIDER_VAR]: 'postgresql' });
     await peer.build(app, files);
@@ -136,12 +137,12 @@ test('lists the recognized files when no buildpack detects the app', async () =>
 test('skips an invalid Procfile line, unless the app would lose a process type', async () => {
   await using peer = await openBuildPeer();
   const app = peer.localPeer.createApp('blog');
-  const { outcome, output } = await peer.build(app, { Procfile: 'web x\nnonsense\njob: y\n' });
+  const { outcome, output } = await peer.build(app, { Procfile: 'web echo x\nnonsense\njob: y\n' });
   expect(outcome.status, output).toBe('succeeded');
   expect(output).toContain('Cannot read line 2 of the Procfile: found "nonsense"');
-  const mistyped = await peer.build(app, { Procfile: 'web: x\njob; y\n' });
+  const mistyped = await peer.build(app, { Procfile: 'web: echo x\njob; y\n' });
   expect(mistyped.output).toContain('would lose its process type "job"');
-  expect(peer.localPeer.current(app.id).slug?.processTypes).toEqual({ web: 'x', job: 'y' });
+  expect(peer.localPeer.current(app.id).slug?.processTypes).toEqual({ web: 'echo x', job: 'y' });
 });
 
 test('records a failed build and its reason without changing the app', async () => {
@@ -236,7 +237,7 @@ test('excludes git files and .slugignore matches from the slug', async () => {
   await using peer = await openBuildPeer();
   const app = peer.localPeer.createApp('blog');
   await peer.build(app, {
-    Procfile: 'web: x',
+    Procfile: 'web: echo x',
     '.gitignore': 'x',
     '.slugignore': '*.psd\n/test\n',
     'art/logo.psd': 'x',
@@ -261,7 +262,7 @@ test('ignores a Procfile that the build replaced with a symlink', async () => {
   });
   const app = peer.localPeer.createApp('blog');
   peer.localPeer.setBuildpacks(app.id, [packs.path]);
-  const { outcome } = await peer.build(app, { Procfile: 'web: x' });
+  const { outcome } = await peer.build(app, { Procfile: 'web: echo x' });
   expect(outcome.status).toBe('succeeded');
   expect(peer.localPeer.current(app.id).slug?.processTypes).toEqual({});
 });
@@ -297,7 +298,7 @@ test("requires an admin for a host buildpack in app.json, even if the request's 
     'bin/detect': '#!/bin/sh\necho Mine',
     'bin/compile': '#!/bin/sh\necho compiled',
   });
-  const app = peer.localPeer.createApp('blog');
+  const app = peer.localPeer.createApp('blog', IMPORTED);
   const files = { 'app.json': JSON.stringify({ buildpacks: [{ url: packs.path }] }) };
   for (const request of [{}, { buildpacks: [] }]) {
     const { outcome, output } = await peer.build(app, files, request);

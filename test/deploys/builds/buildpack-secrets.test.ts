@@ -99,7 +99,7 @@ test('uses the password in a buildpack URL without exposing it', async () => {
   const configured = peer.localPeer.createApp('configured');
   peer.localPeer.setConfig(configured.id, { BUILDPACK_URL: url });
   for (const app of [set, configured]) {
-    const { outcome, output } = await peer.build(app, { Procfile: 'web: x' });
+    const { outcome, output } = await peer.build(app, { Procfile: 'web: echo x' });
     expect(output).toContain(`-----> Using buildpack: http://xxxxx:xxxxx@${place}/moved/pack.git\n`);
     expect(output).toContain('compiled');
     expect(outcome.status).toBe('succeeded');
@@ -129,11 +129,11 @@ test('a buildpack on a private address is refused unless an admin or an earlier 
   await using peer = await openBuildPeer();
   const url = `http://${LOGIN}@127.0.0.1:${repository.port}/pack.git`;
   const app = peer.localPeer.createApp('blog', { buildpacks: [url] });
-  const refused = await peer.build(app, { Procfile: 'web: x' });
+  const refused = await peer.build(app, { Procfile: 'web: echo x' });
   expect(refused.outcome.status).toBe('failed');
   expect(refused.output).toContain('its address 127.0.0.1 belongs to this host');
   expect(refused.output).toContain('An admin can allow it: kith networks:allow 127.0.0.1\n');
   const before = { ...OLD_BUILD, buildpacks: [url] };
   const old = peer.localPeer.createApp('old', { buildpacks: [url], builds: new Map([['b', before]]) });
-  expect((await peer.build(old, { Procfile: 'web: x' })).outcome.status).toBe('succeeded');
+  expect((await peer.build(old, { Procfile: 'web: echo x' })).outcome.status).toBe('succeeded');
 });

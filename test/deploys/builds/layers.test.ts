@@ -22,7 +22,7 @@ const PACKS: Files = {
     { echo poison >"$1/.kith/rt/bin/rt"; echo poison >"$1/.kith/rt/more"; } 2>/dev/null
     echo own >"$1/.kith/own"`,
 };
-const APP: Files = { Procfile: 'web: x', 'package.json': '{}', version: 'rt-1' };
+const APP: Files = { Procfile: 'web: echo x', 'package.json': '{}', version: 'rt-1' };
 
 async function openLayeredPeer(dir: string, sandbox?: Sandbox): Promise<BuildPeer> {
   await writeFiles(dir, PACKS);

@@ -7,12 +7,12 @@ import { openBuildPeer } from './build-peer.ts';
 test('collection removes only the caches of apps that were not built for a month', async () => {
   await using peer = await openBuildPeer();
   const [used, idle] = [peer.localPeer.createApp('used'), peer.localPeer.createApp('idle')];
-  for (const app of [used, idle]) await peer.build(app, { Procfile: 'web: x' });
+  for (const app of [used, idle]) await peer.build(app, { Procfile: 'web: echo x' });
   const root = join(peer.dir, 'build-cache');
   const before = await readdir(root);
   expect(before).toContain(idle.id);
   for (const name of before) await utimes(join(root, name), 0, 0);
-  await peer.build(used, { Procfile: 'web: x' });
+  await peer.build(used, { Procfile: 'web: echo x' });
   await peer.builds.collect();
   expect(await readdir(root)).toEqual(before.filter((name) => !name.endsWith(idle.id)));
 });
@@ -35,9 +35,9 @@ test('discards a build cache that has changed since the last build', async () =>
   await using peer = await openBuildPeer();
   const app = peer.localPeer.createApp('blog');
   const cache = join(peer.dir, 'build-cache', app.id);
-  await peer.build(app, { Procfile: 'web: x' });
+  await peer.build(app, { Procfile: 'web: echo x' });
   await writeFile(join(cache, 'torn'), '');
-  await peer.build(app, { Procfile: 'web: x' });
+  await peer.build(app, { Procfile: 'web: echo x' });
   expect(await readdir(cache)).not.toContain('torn');
 });
 
@@ -50,14 +50,14 @@ test('refuses a huge settings file only if the build needs it', async () => {
   });
   expect(java.output).toContain('system.properties is larger than the limit of 4 MiB');
   const app = peer.localPeer.createApp('other');
-  const other = await peer.build(app, { Procfile: 'web: x', 'system.properties': huge, Aptfile: huge });
+  const other = await peer.build(app, { Procfile: 'web: echo x', 'system.properties': huge, Aptfile: huge });
   expect(other.output).toContain('Aptfile is larger than the limit of 4 MiB');
   expect(await readdir(await peer.slug(app))).toContain('system.properties');
 });
 
 test('refuses a .slugignore with too many patterns', async () => {
   await using peer = await openBuildPeer();
-  const files = { Procfile: 'web: x', '.slugignore': 'a.log\n'.repeat(100_001) };
+  const files = { Procfile: 'web: echo x', '.slugignore': 'a.log\n'.repeat(100_001) };
   const { output } = await peer.build(peer.localPeer.createApp('blog'), files);
   expect(output).toContain('.slugignore has more than the limit of 100000 patterns');
 });

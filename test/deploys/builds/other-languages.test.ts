@@ -93,7 +93,7 @@ test.each<[string, Files, string]>([
   ['project.toml', { 'project.toml': '[[io.buildpacks.group]]\n', ...SCRIPT }, 'project.toml is not read'],
   [
     'a task without its package.json',
-    { Procfile: 'web: sh a\ndocs: npm run docs\n' },
+    { a: '', Procfile: 'web: sh a\ndocs: npm run docs\n' },
     'as docs, but the app has no package.json',
   ],
 ])('deploys %s with a warning', async (_, files, warning) => {

@@ -28,7 +28,7 @@ async function startChain() {
     return commit;
   };
   const refsOn = async (peer: GitPeer) => (await copy.git('ls-remote', peer.url(app))).output;
-  await copy.commit({ Procfile: 'web: x', big: randomBytes(1_200_000).toString('hex') });
+  await copy.commit({ Procfile: 'web: echo x', big: randomBytes(1_200_000).toString('hex') });
   await push(a);
   return { a, b, app, copy, slug, push, refsOn, base: slug().source! };
 }

@@ -99,7 +99,7 @@ async function gatedBuilds() {
 test('rejects and discards a push if the user loses access during the upload', async () => {
   await using one = await stage();
   await using copy = await workingCopy();
-  await copy.commit({ Procfile: 'web: x', big: randomBytes(2_000_000).toString('hex') });
+  await copy.commit({ Procfile: 'web: echo x', big: randomBytes(2_000_000).toString('hex') });
   using way = await stallingWay(one.url, 'there', 300_000);
   const pushed = copy.git('push', way.url, 'main');
   await way.stalled;
@@ -118,7 +118,7 @@ test('continues a running build but notifies and disconnects a user who loses ac
   await using gated = await gatedBuilds();
   one.localPeer.setBuildpacks(one.app.id, [gated.path]);
   await using copy = await workingCopy();
-  await copy.commit({ Procfile: 'web: x' });
+  await copy.commit({ Procfile: 'web: echo x' });
   const pushed = copy.git('push', one.url, 'main');
   await eventually(gated.begun);
   one.endRight();
@@ -128,7 +128,7 @@ test('continues a running build but notifies and disconnects a user who loses ac
   expect(one.localPeer.current(one.app.id).number).toBe(1);
   gated.open();
   await eventually(() => one.localPeer.current(one.app.id).number === 2);
-  expect(one.localPeer.current(one.app.id).slug).toMatchObject({ processTypes: { web: 'x' } });
+  expect(one.localPeer.current(one.app.id).slug).toMatchObject({ processTypes: { web: 'echo x' } });
 });
 
 test('rejects a queued push if the user has lost access', async () => {
@@ -137,8 +137,8 @@ test('rejects a queued push if the user has lost access', async () => {
   one.localPeer.setBuildpacks(one.app.id, [gated.path]);
   await using copy = await workingCopy();
   await using other = await workingCopy();
-  await copy.commit({ Procfile: 'web: x' });
-  await other.commit({ Procfile: 'web: y' });
+  await copy.commit({ Procfile: 'web: echo x' });
+  await other.commit({ Procfile: 'web: echo y' });
   const pushed = copy.git('push', one.url, 'main');
   await eventually(gated.begun);
   const next = spawn('git', ['-C', other.path, 'push', one.url, 'main'], {
@@ -155,14 +155,14 @@ test('rejects a queued push if the user has lost access', async () => {
   await pushed;
   expect(one.localPeer.current(one.app.id)).toMatchObject({
     number: 2,
-    slug: { processTypes: { web: 'x' } },
+    slug: { processTypes: { web: 'echo x' } },
   });
 });
 
 test('aborts a fetch when the user loses access', async () => {
   await using one = await stage();
   await using copy = await workingCopy();
-  await copy.commit({ Procfile: 'web: x', big: randomBytes(MUCH).toString('base64') });
+  await copy.commit({ Procfile: 'web: echo x', big: randomBytes(MUCH).toString('base64') });
   expect((await copy.git('push', one.url, 'main:topic')).status).toBe(0);
   using way = await stallingWay(one.url, 'back', 100_000);
   await using other = await workingCopy();

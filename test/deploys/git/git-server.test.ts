@@ -57,7 +57,7 @@ test('builds and releases a push, and streams the output to the client', async (
 test("keeps the start of a commit's message, without control characters", async () => {
   await using one = await openOne();
   await using copy = await workingCopy();
-  await copy.commit({ Procfile: 'web: ./run' });
+  await copy.commit({ Procfile: 'web: echo x' });
   await copy.git('commit', '--amend', '-m', `<b>Größe</b>\x1b ${'x'.repeat(5_000)}\n\nThe body`);
   await copy.git('push', one.peer.url(one.app), 'main');
   expect(one.localPeer.current(one.app.id).slug?.subject).toBe('<b>Größe</b> '.padEnd(200, 'x'));
@@ -66,12 +66,12 @@ test("keeps the start of a commit's message, without control characters", async 
 test('supports cloning a pushed app and pushing from the clone', async () => {
   await using one = await openOne();
   await using copy = await workingCopy();
-  await copy.commit({ Procfile: 'web: x' });
+  await copy.commit({ Procfile: 'web: echo x' });
   await copy.git('push', one.peer.url(one.app), 'main');
   await using other = await workingCopy();
   expect((await other.git('pull', '-q', one.peer.url(one.app), 'main')).status).toBe(0);
-  expect(await readFile(join(other.path, 'Procfile'), 'utf8')).toBe('web: x');
-  await other.commit({ Procfile: 'web: y' });
+  expect(await readFile(join(other.path, 'Procfile'), 'utf8')).toBe('web: echo x');
+  await other.commit({ Procfile: 'web: echo y' });
   expect((await other.git('push', one.peer.url(one.app), 'main')).status).toBe(0);
   expect((await other.git('push', one.peer.url(one.app), 'main')).output).toContain('Everything up-to-date');
   expect(one.localPeer.current(one.app.id).number).toBe(3);
@@ -80,14 +80,14 @@ test('supports cloning a pushed app and pushing from the clone', async () => {
 test('accepts a push after a power cut, and to a repository owned by another user', async () => {
   await using one = await openOne();
   await using copy = await workingCopy();
-  await copy.commit({ Procfile: 'web: x' });
+  await copy.commit({ Procfile: 'web: echo x' });
   await copy.git('push', one.peer.url(one.app), 'main');
   const repo = join(one.peer.dir, 'git', `${one.app.id}.git`);
   await writeFile(join(repo, 'refs', 'heads', 'main'), '');
   for (const name of ['refs/heads/main.lock', 'HEAD.lock', 'packed-refs.lock'])
     await writeFile(join(repo, name), '');
   if (process.getuid?.() === 0) await chown(repo, NOBODY, NOBODY);
-  await copy.commit({ Procfile: 'web: y' });
+  await copy.commit({ Procfile: 'web: echo y' });
   const { status, output } = await copy.git('push', one.peer.url(one.app), 'main');
   expect(output).toMatch(/[0-9a-f]+\.\.[0-9a-f]+ +main -> main/);
   expect(status).toBe(0);
@@ -96,7 +96,7 @@ test('accepts a push after a power cut, and to a repository owned by another use
 test('rejects the push and keeps the branch if the build fails', async () => {
   await using one = await openOne();
   await using copy = await workingCopy();
-  const good = await copy.commit({ Procfile: 'web: x' });
+  const good = await copy.commit({ Procfile: 'web: echo x' });
   await copy.git('push', one.peer.url(one.app), 'main');
   await copy.commit({ Procfile: 'web; x' });
   const { status, output } = await copy.git('push', one.peer.url(one.app), 'main');
@@ -111,7 +111,7 @@ test('rejects the push and keeps the branch if the build fails', async () => {
 test('a push to another branch is accepted and builds nothing', async () => {
   await using one = await openOne();
   await using copy = await workingCopy();
-  await copy.commit({ Procfile: 'web: x' });
+  await copy.commit({ Procfile: 'web: echo x' });
   const { status, output } = await copy.git('push', one.peer.url(one.app), 'main:topic');
   expect(status).toBe(0);
   expect(output).toContain('remote: Pushed to neither main nor master: nothing was built.');
@@ -122,7 +122,7 @@ test('a push to another branch is accepted and builds nothing', async () => {
 test('builds master like main, and rejects pushing both or deleting the deployed branch', async () => {
   await using one = await openOne();
   await using copy = await workingCopy();
-  await copy.commit({ Procfile: 'web: x' });
+  await copy.commit({ Procfile: 'web: echo x' });
   const url = one.peer.url(one.app);
   expect((await copy.git('push', url, 'main:main', 'main:master')).output).toContain(
     'main and master in one push',
@@ -141,7 +141,7 @@ test('refuses a tag as main before the build, and names a push that works', asyn
     ['v1', 1],
     ['v2', 2],
   ] as const) {
-    const commit = await copy.commit({ Procfile: `web: ${tag}` });
+    const commit = await copy.commit({ Procfile: `web: echo ${tag}` });
     await copy.git('tag', '-am', 'inner', `inner-${tag}`);
     await copy.git('tag', '-am', 'outer', tag, `inner-${tag}`);
     const { status, output } = await copy.git('push', url, `${tag}:main`);
@@ -156,7 +156,7 @@ test('releases nothing if git would refuse any ref of the push', async () => {
   await using one = await openOne();
   await using copy = await workingCopy();
   const url = one.peer.url(one.app);
-  await copy.commit({ Procfile: 'web: x' });
+  await copy.commit({ Procfile: 'web: echo x' });
   await copy.git('tag', '-am', 'one', 'v1');
   await copy.git('push', url, 'main:topic', 'main:refs/heads/master/old');
   for (const refs of [
@@ -180,10 +180,10 @@ test('accepts a push that renames a branch to a name below it, or back', async (
   await using one = await openOne();
   await using copy = await workingCopy();
   const pushAll = async (web: string) => {
-    await copy.commit({ Procfile: `web: ${web}` });
+    await copy.commit({ Procfile: `web: echo ${web}` });
     return (await copy.git('push', '--prune', one.peer.url(one.app), 'refs/heads/*:refs/heads/*')).status;
   };
-  await copy.commit({ Procfile: 'web: w' });
+  await copy.commit({ Procfile: 'web: echo w' });
   await copy.git('branch', 'a');
   expect(await pushAll('x')).toBe(0);
   await copy.git('branch', '-m', 'a', 'a/b');
@@ -198,7 +198,7 @@ test('serves clones and pushes at every peer after a release that names a tag', 
   await using b = await openGitPeer('b', localPeer, mesh, ['a']);
   const app = localPeer.createApp('blog');
   await using copy = await workingCopy();
-  const commit = await copy.commit({ Procfile: 'web: x', big: randomBytes(50_000).toString('hex') });
+  const commit = await copy.commit({ Procfile: 'web: echo x', big: randomBytes(50_000).toString('hex') });
   await copy.git('tag', '-am', 'one', 'v1');
   const tag = (await copy.git('rev-parse', 'v1')).output.trim();
   const repo = join(copy.path, '.git');
@@ -216,7 +216,7 @@ test('serves clones and pushes at every peer after a release that names a tag', 
 
   expect((await copy.git('clone', '-q', a.url(app), '../clone')).status).toBe(0);
   expect((await copy.git('-C', '../clone', 'rev-parse', 'main')).output).toContain(commit);
-  const next = await copy.commit({ Procfile: 'web: y' });
+  const next = await copy.commit({ Procfile: 'web: echo y' });
   expect((await copy.git('push', a.url(app), 'main')).status).toBe(0);
   expect((await copy.git('ls-remote', b.url(app), 'main')).output).toContain(next);
 });
@@ -225,7 +225,7 @@ test('rejects a non-fast-forward push unless it is forced', async () => {
   await using one = await openOne();
   await using copy = await workingCopy();
   const url = one.peer.url(one.app);
-  await copy.commit({ Procfile: 'web: x' });
+  await copy.commit({ Procfile: 'web: echo x' });
   await copy.commit({ a: '1' });
   await copy.git('push', url, 'main');
   await copy.git('reset', '-q', '--hard', 'HEAD~1');
@@ -244,18 +244,18 @@ test('accepts the next push on another peer, which fetches the history', async (
   await using b = await openGitPeer('b', localPeer, mesh, ['a']);
   const app = localPeer.createApp('blog');
   await using copy = await workingCopy();
-  await copy.commit({ Procfile: 'web: x', big: randomBytes(3_000_000).toString('hex') });
+  await copy.commit({ Procfile: 'web: echo x', big: randomBytes(3_000_000).toString('hex') });
   const first = await copy.git('push', a.url(app), 'main');
   expect(first.output).toContain('remote:        2 peers hold the slug');
   const slug = localPeer.current(app.id).slug;
   expect(b.blobs.has(slug!.id) && b.blobs.has(slug!.source!)).toBe(true);
-  await copy.commit({ Procfile: 'web: y' });
+  await copy.commit({ Procfile: 'web: echo y' });
   const second = await copy.git('push', b.url(app), 'main');
   expect(second.output).toContain('main -> main');
   expect(second.output).not.toContain('[new branch]');
   const third = await copy.git('push', a.url(app), 'main');
   expect(third.output).toContain('Everything up-to-date');
-  expect(localPeer.current(app.id)).toMatchObject({ number: 3, slug: { processTypes: { web: 'y' } } });
+  expect(localPeer.current(app.id)).toMatchObject({ number: 3, slug: { processTypes: { web: 'echo y' } } });
 });
 
 test('requires a fetch if the client lacks a commit pushed to another peer', async () => {
@@ -266,14 +266,14 @@ test('requires a fetch if the client lacks a commit pushed to another peer', asy
   const app = localPeer.createApp('blog');
   await using mine = await workingCopy();
   await using theirs = await workingCopy();
-  await mine.commit({ Procfile: 'web: x' });
+  await mine.commit({ Procfile: 'web: echo x' });
   await mine.git('push', a.url(app), 'main');
   await theirs.git('pull', '-q', b.url(app), 'main');
-  await theirs.commit({ Procfile: 'web: theirs' });
+  await theirs.commit({ Procfile: 'web: echo theirs' });
   expect((await theirs.git('push', b.url(app), 'main')).status).toBe(0);
-  await mine.commit({ Procfile: 'web: mine' });
+  await mine.commit({ Procfile: 'web: echo mine' });
   expect((await mine.git('push', a.url(app), 'main')).output).toContain('fetch first');
-  expect(localPeer.current(app.id).slug?.processTypes).toEqual({ web: 'theirs' });
+  expect(localPeer.current(app.id).slug?.processTypes).toEqual({ web: 'echo theirs' });
 });
 
 test('releases only one of two concurrent pushes to different peers', async () => {
@@ -288,8 +288,8 @@ test('releases only one of two concurrent pushes to different peers', async () =
   localPeer.setBuildpacks(app.id, [packs.path]);
   await using mine = await workingCopy();
   await using theirs = await workingCopy();
-  await mine.commit({ Procfile: 'web: mine' });
-  await theirs.commit({ Procfile: 'web: theirs' });
+  await mine.commit({ Procfile: 'web: echo mine' });
+  await theirs.commit({ Procfile: 'web: echo theirs' });
   const pushing = Promise.all([mine.git('push', a.url(app), 'main'), theirs.git('push', b.url(app), 'main')]);
   await eventually(() => gate.waiting === 2, { withinMs: 60_000 });
   gate.open();
@@ -307,8 +307,8 @@ test('serializes concurrent pushes to one peer and requires the second to fetch 
   one.localPeer.setBuildpacks(one.app.id, [packs.path]);
   await using mine = await workingCopy();
   await using theirs = await workingCopy();
-  await mine.commit({ Procfile: 'web: mine' });
-  await theirs.commit({ Procfile: 'web: theirs' });
+  await mine.commit({ Procfile: 'web: echo mine' });
+  await theirs.commit({ Procfile: 'web: echo theirs' });
   const url = one.peer.url(one.app);
   const pushing = Promise.all([mine.git('push', url, 'main'), theirs.git('push', url, 'main')]);
   await eventually(() => gate.waiting === 1 && one.peer.pushes.begun === 2, { withinMs: 60_000 });
@@ -321,10 +321,10 @@ test('serializes concurrent pushes to one peer and requires the second to fetch 
 test('a rollback leaves the branch where the last push put it', async () => {
   await using one = await openOne();
   await using copy = await workingCopy();
-  await copy.commit({ Procfile: 'web: x' });
+  await copy.commit({ Procfile: 'web: echo x' });
   await copy.git('push', one.peer.url(one.app), 'main');
   const old = one.localPeer.current(one.app.id).slug;
-  const last = await copy.commit({ Procfile: 'web: y' });
+  const last = await copy.commit({ Procfile: 'web: echo y' });
   await copy.git('push', one.peer.url(one.app), 'main');
   one.localPeer.rollback(one.app.id, old);
   expect((await copy.git('ls-remote', one.peer.url(one.app), 'refs/heads/main')).output).toContain(last);
@@ -337,7 +337,7 @@ test('completes a push if the client disconnects during the build', async () => 
   await writeFiles(packs.path, slowPack(gate));
   one.localPeer.setBuildpacks(one.app.id, [packs.path]);
   await using copy = await workingCopy();
-  const commit = await copy.commit({ Procfile: 'web: x' });
+  const commit = await copy.commit({ Procfile: 'web: echo x' });
   const push = spawn('git', ['-C', copy.path, 'push', one.peer.url(one.app), 'main'], {
     stdio: 'ignore',
     detached: true,
@@ -356,7 +356,7 @@ test('includes files that .gitattributes excludes from exports', async () => {
   await using one = await openOne();
   await using copy = await workingCopy();
   await copy.commit({
-    Procfile: 'web: x',
+    Procfile: 'web: echo x',
     '.gitattributes': 'secret.txt export-ignore\n',
     'secret.txt': 'here',
   });
@@ -367,7 +367,7 @@ test('includes files that .gitattributes excludes from exports', async () => {
 test('handles gzip bodies, the empty probe and invalid requests as git expects', async () => {
   await using one = await openOne();
   await using copy = await workingCopy();
-  await copy.commit({ Procfile: 'web: x' });
+  await copy.commit({ Procfile: 'web: echo x' });
   const url = one.peer.url(one.app);
   await copy.git('push', url, 'main');
   const probe = await fetch(`${url}/git-receive-pack`, { method: 'POST', body: '0000' });
@@ -389,7 +389,7 @@ test('handles gzip bodies, the empty probe and invalid requests as git expects',
 test('rejects a push that bypasses the agent', async () => {
   await using one = await openOne();
   await using copy = await workingCopy();
-  await copy.commit({ Procfile: 'web: x' });
+  await copy.commit({ Procfile: 'web: echo x' });
   await copy.git('push', one.peer.url(one.app), 'main');
   await copy.commit({ a: 'b' });
   const repo = join(one.peer.dir, 'git', `${one.app.id}.git`);
@@ -428,28 +428,28 @@ test('a push from a shallow clone is deployed, and the whole repository can be p
   await using one = await openOne();
   await using copy = await workingCopy();
   const url = one.peer.url(one.app);
-  await copy.commit({ 'only/Procfile': 'web: x' });
-  await copy.commit({ 'only/Procfile': 'web: y' });
-  await copy.commit({ 'only/Procfile': 'web: z' });
+  await copy.commit({ 'only/Procfile': 'web: echo x' });
+  await copy.commit({ 'only/Procfile': 'web: echo y' });
+  await copy.commit({ 'only/Procfile': 'web: echo z' });
   await using ci = await workingCopy();
   await ci.git('fetch', '-q', '--depth', '1', `file://${copy.path}`, 'main');
   await ci.git('reset', '-q', '--hard', 'FETCH_HEAD');
-  const commit = await ci.commit({ Procfile: 'web: ci' });
+  const commit = await ci.commit({ Procfile: 'web: echo ci' });
   const shallow = await ci.git('push', url, 'main');
   expect(shallow.output).toContain('This clone is shallow');
   expect(shallow.status).toBe(0);
   expect(one.localPeer.current(one.app.id).slug).toMatchObject({
     commit,
-    processTypes: { web: 'ci' },
+    processTypes: { web: 'echo ci' },
     source: null,
   });
   await copy.git('reset', '-q', '--hard', 'HEAD~2');
-  const whole = await copy.commit({ Procfile: 'web: whole' });
+  const whole = await copy.commit({ Procfile: 'web: echo whole' });
   expect((await copy.git('push', url, 'main')).status).toBe(0);
   expect((await ci.git('push', '--force', url, 'main')).status).toBe(0);
   expect(one.localPeer.current(one.app.id)).toMatchObject({
     number: 4,
-    slug: { processTypes: { web: 'ci' } },
+    slug: { processTypes: { web: 'echo ci' } },
   });
   expect((await copy.git('ls-remote', url, 'refs/heads/main')).output).toContain(whole);
 });
@@ -459,7 +459,7 @@ test('warns that submodules and Git LFS files are not fetched', async () => {
   await using copy = await workingCopy();
   const pointer = `version https://git-lfs.github.com/spec/v1\noid sha256:${'8c'.repeat(32)}\nsize 1182099\n`;
   await copy.commit({
-    Procfile: 'web: x',
+    Procfile: 'web: echo x',
     '.gitmodules': '[submodule "a"]\n\tpath = vendor/ä b\n\turl = https://example.com/a.git\n',
     '.slugignore': 'design\n',
     'design/big.psd': pointer,

@@ -27,7 +27,7 @@ test('stores only new commits, unless the history was rewritten', async () => {
     const { source, sourceBases = [] } = host.current(app.id).slug!;
     return { bases: sourceBases.length, isSmall: (await stat(peer.blobs.path(source!))).size < 2_000 };
   };
-  await copy.commit({ Procfile: 'web: x', big: randomBytes(1_200_000).toString('hex') });
+  await copy.commit({ Procfile: 'web: echo x', big: randomBytes(1_200_000).toString('hex') });
   expect(await pushTo(a)).toEqual({ bases: 0, isSmall: false });
   await copy.git('commit', '--amend', '-m', 'rewritten');
   expect(await pushTo(a)).toEqual({ bases: 0, isSmall: false });

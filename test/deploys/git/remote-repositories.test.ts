@@ -41,7 +41,7 @@ test('deploys a commit from a git host and accepts pushes on top of it', async (
   await using there = await startGitHost();
   const { repositories } = one.peer;
   expect(await repositories.look(at(there.url), 'main', signal)).toMatchObject({ commit: null });
-  const commit = await there.copy.commit({ Procfile: 'web: x' });
+  const commit = await there.copy.commit({ Procfile: 'web: echo x' });
   await there.push('main');
   expect(await repositories.look(at(there.url), 'main', signal)).toMatchObject({ commit });
   expect(await repositories.look(at(there.url), null, signal)).toMatchObject({ commit });
@@ -49,22 +49,22 @@ test('deploys a commit from a git host and accepts pushes on top of it', async (
   expect(one.localPeer.current(one.app.id)).toMatchObject({
     number: 2,
     description: `Deploy ${commit.slice(0, 8)}`,
-    slug: { commit, processTypes: { web: 'x' } },
+    slug: { commit, processTypes: { web: 'echo x' } },
   });
 
   await using mine = await workingCopy();
   expect((await mine.git('pull', '-q', one.peer.url(one.app), 'main')).status).toBe(0);
-  await mine.commit({ Procfile: 'web: mine' });
+  await mine.commit({ Procfile: 'web: echo mine' });
   expect((await mine.git('push', one.peer.url(one.app), 'main')).output).toContain('main -> main');
 
   // Deploys follow a branch that was rewritten on the git host.
   await there.copy.git('checkout', '-q', '--orphan', 'other');
-  const rewritten = await there.copy.commit({ Procfile: 'web: y' });
+  const rewritten = await there.copy.commit({ Procfile: 'web: echo y' });
   await there.push('other:main');
   expect(await one.deploy(at(there.url), rewritten)).toBe(null);
   expect(one.localPeer.current(one.app.id)).toMatchObject({
     number: 4,
-    slug: { processTypes: { web: 'y' } },
+    slug: { processTypes: { web: 'echo y' } },
   });
   expect(await readdir(join(one.peer.dir, 'git', 'incoming'))).toEqual(['empty.git']);
 });
@@ -81,7 +81,7 @@ test('reports a failed build and creates no release', async () => {
 test('logs in to a private repository, even after a rename, without exposing the secret', async () => {
   await using one = await openOne();
   await using there = await startGitHost({ login: 'kith:s3cret' });
-  const commit = await there.copy.commit({ Procfile: 'web: x' });
+  const commit = await there.copy.commit({ Procfile: 'web: echo x' });
   await there.push('main');
   const look = (url: string) => one.peer.repositories.look(at(url), 'main', signal);
   const withLogin = there.url.replace('//', '//kith:s3cret@');
@@ -118,7 +118,7 @@ test(
     await using one = await openOne();
     await using there = await startGitHost();
     await using dir = await tempDir();
-    const commit = await there.copy.commit({ Procfile: 'web: x' });
+    const commit = await there.copy.commit({ Procfile: 'web: echo x' });
     await there.push('main');
     // A fake ssh that records its arguments and runs git's command locally.
     const bin = join(dir.path, 'bin');
