@@ -114,7 +114,7 @@ test('a build that times out is killed with its container and releases nothing',
 test('builds an app from its Dockerfile unless a buildpack is set', async () => {
   await using dir = await tempDir('kith-pack-');
   await using peer = await openBuildPeer(IN_CONTAINERS);
-  const app = peer.localPeer.createApp('boxed');
+  const app = peer.localPeer.createApp('boxed', { stack: 'container' });
   const files = {
     Dockerfile: 'FROM scratch\nCOPY run /run\nCMD ["/run"]\n',
     run: '#!/bin/sh',
@@ -138,7 +138,7 @@ test('builds an app from its Dockerfile unless a buildpack is set', async () => 
 
 test('without an Engine, rejects heroku.yml, and falls back from a Dockerfile to a buildpack with a notice', async () => {
   await using peer = await openBuildPeer();
-  const app = peer.localPeer.createApp('boxed');
+  const app = peer.localPeer.createApp('boxed', { stack: 'container' });
   const files = { Dockerfile: 'FROM scratch\n', Procfile: 'web: ./run', run: '#!/bin/sh' };
   const refused = await peer.build(app, {
     ...files,
