@@ -19,7 +19,15 @@ function host(
 ): PeerStatus {
   const peer = name as PeerId;
   const floating = fact === undefined ? {} : { [ADDRESS]: fact, 'fd00::50': fact };
-  const facts: Partial<PeerFacts> = { peer, format: FORMAT, draining: false, dynos: [], floating, ...more };
+  const facts: Partial<PeerFacts> = {
+    peer,
+    format: FORMAT,
+    hosts: [],
+    draining: false,
+    dynos: [],
+    floating,
+    ...more,
+  };
   return { peer, verdict, facts: facts as PeerFacts };
 }
 

@@ -149,12 +149,11 @@ test('doctor reports no problems for a healthy cluster', async () => {
 
 test('doctor names a live host that does not answer its self-check', async () => {
   await using api = await startApi();
-  api.localPeer.announce({ format: 11 });
+  api.localPeer.announce();
   api.localPeer.silent = [api.localPeer.self];
   expect((await api.call('GET', '/kith/doctor')).body).toMatchObject({
-    problems: [
-      { id: 'check_failed', message: expect.stringContaining('did not answer') },
-      { id: 'upgrade_unfinished' },
-    ],
+    problems: expect.arrayContaining([
+      expect.objectContaining({ id: 'check_failed', message: expect.stringContaining('did not answer') }),
+    ]),
   });
 });

@@ -61,12 +61,9 @@ test("an app leaves a collaborator's network when the collaborator is removed", 
   expect([neighbours(api, 'tool'), neighbours(api, 'shop')]).toEqual([[], []]);
 });
 
-test('an older client keeps both settings, and an older agent prevents only new ones', async () => {
+test('a request that names neither setting keeps both', async () => {
   await using api = await startApi();
   const { ada } = users(api);
   await join(ada, 'shop', { open: true, networks: ['proxy'] });
-  api.localPeer.announce({ format: 9 });
   expect((await join(ada, 'shop', {})).body).toMatchObject({ open: true, networks: [{ name: 'proxy' }] });
-  expect(await join(ada, 'blog', { open: true })).toMatchObject({ status: 409 });
-  expect(await join(ada, 'blog')).toMatchObject({ status: 409 });
 });

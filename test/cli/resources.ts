@@ -56,6 +56,8 @@ export function dynoOf(overrides: Partial<DynoResource> = {}): DynoResource {
     crashes: 0,
     last_end: null,
     peer: { id: 'peer-a', name: 'pi-1' },
+    crashes: 0,
+    last_end: null,
     ...times,
     ...overrides,
   };
@@ -69,7 +71,11 @@ export function formationOf(overrides: Partial<FormationResource> = {}): Formati
     command: 'node server.js',
     quantity: 1,
     size: 'Basic',
+<<<<<<< Updated upstream
     dyno_size: { id: 'size-id', name: overrides.size ?? 'Basic' },
+=======
+    dyno_size: { id: 'basic', name: 'Basic' },
+>>>>>>> Stashed changes
     ...times,
     ...overrides,
   };

@@ -43,7 +43,8 @@ function found(
       ...patches[peer],
     }),
   }));
-  return diagnose(sightOf(view, statuses, { self: attic, unplaced }), examinations);
+  const all = statuses.map(({ peer }) => examinations.find((each) => each.peer === peer) ?? examined(peer));
+  return diagnose(sightOf(view, statuses, { self: attic, unplaced }), all);
 }
 
 const examined = (peer: PeerId, aheadMs = 0, problems: readonly Problem[] = []): Examination => ({
@@ -151,7 +152,7 @@ test('reports older data formats under the same version number', () => {
   const version = '0.1.0';
   const problems = found({
     attic: { version, format: 3 },
-    barn: { version },
+    barn: { version, format: 1 },
     cellar: { version, format: 2 },
   });
   expect(problems.map(({ message }) => message)).toEqual([

@@ -2,7 +2,6 @@ import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type Duplex, PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import * as cbor from '@ipld/dag-cbor';
 import { expect, test, vi } from 'vitest';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
 import { eventually } from '../../helpers/eventually.ts';
