@@ -61,11 +61,9 @@ test.each([
 ])(
   'with %i hosts, of which %j are silent, a takeover from the first needs force: %s',
   (hosts, off, isCutOff) => {
-    for (const isStrict of [true, false]) {
-      const { warnings, refusal } = evidenceIn(outage(hosts, off, isStrict));
-      expect(warnings.join().includes('the one that is cut off')).toBe(isCutOff);
-      expect(refusal !== null).toBe(isCutOff && isStrict);
-    }
+    const { warnings, refusal } = evidenceIn(outage(hosts, off));
+    expect(warnings.join().includes('the one that is cut off')).toBe(isCutOff);
+    expect(refusal !== null).toBe(isCutOff);
   },
 );
 
