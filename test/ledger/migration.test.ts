@@ -151,7 +151,7 @@ function withSidecar(isChecked: boolean, settings = {}): TestPeer {
     const about = { app: appId(n), process: WEB, files: {}, privileges: privileges.slice(n - 1, n) };
     peer.run({ type: 'container.update', ...about, settings: n === 2 ? settings : {} });
   }
-  const setting = { probe: { tag: 'command', command: 'true' } };
+  const setting = { probe: { tag: 'command', command: 'true' } } as const;
   if (isChecked) peer.write({ kind: 'check.set', app: appId(1), type: WEB, setting });
   return peer;
 }
