@@ -27,7 +27,7 @@ import { mustFindApp } from '../../src/api/app.ts';
 import type { Permission } from '../../src/rights.ts';
 import { entryOf, grantOf } from '../../src/api/people/grant.ts';
 import type { Entry, Grant } from '../../src/api/people/grant.ts';
-import { uuidOf } from '../../src/api/ids.ts';
+import { uuidOf } from '../../src/lib/names/uuids.ts';
 import { parseParams } from '../../src/api/parse-params.ts';
 import { headerSafe, pageOf, parseRange } from '../../src/api/range.ts';
 import type { Rangeable } from '../../src/api/range.ts';

@@ -1,4 +1,4 @@
-import { uuidOf } from '../../src/api/ids.ts';
+import { uuidOf } from '../../src/lib/names/uuids.ts';
 import type { DeviceRoot } from './trust-page.ts';
 
 /**

@@ -7,7 +7,7 @@ import { findAddonById, freeAttachmentName } from '../../src/ledger/addons/attac
 import type { UserEmail } from '../../src/ledger/values.ts';
 import { addonNameOf } from '../../src/api/addons/addon-name.ts';
 import { mustFindPlan } from '../../src/api/addons/addon-service.ts';
-import { uuidOf } from '../../src/api/ids.ts';
+import { uuidOf } from '../../src/lib/names/uuids.ts';
 import type { Addons } from '../../src/interfaces/addons.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 

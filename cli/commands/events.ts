@@ -9,7 +9,7 @@ import { tellingLines } from '../../src/api/events/telling-lines.ts';
 import { spanText } from '../../src/api/events/event-span.ts';
 import { parseTimeRange } from '../../src/lib/text/time-range.ts';
 import { localZone } from '../../src/dynos/schedule/local-zone.ts';
-import { isoTime } from '../../src/api/time.ts';
+import { isoTime } from '../../src/lib/text/iso-time.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import type { Clue } from '../../src/monitoring/problems/problem-types.ts';
 

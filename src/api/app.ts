@@ -4,8 +4,8 @@ import { notFound } from '../errors.ts';
 import type { AppId } from '../ids.ts';
 import { userResource, type UserResource } from './people/account.ts';
 import { regionRef, STACK_NAME, stackRef, type NamedResource } from './stack.ts';
-import { uuidOf } from './ids.ts';
-import { isoTime } from './time.ts';
+import { uuidOf } from '../lib/names/uuids.ts';
+import { isoTime } from '../lib/text/iso-time.ts';
 import { currentRelease } from '../ledger/releases/current-release.ts';
 import { isKithServer } from '../lib/databases/servers.ts';
 

@@ -9,7 +9,7 @@ import { planForHeroku, serviceForHeroku } from '../lib/databases/heroku-names.t
 import type { AddonResource } from './addons/addon.ts';
 import type { AppResource } from './app.ts';
 import type { FormationResource } from './dynos/formation.ts';
-import { uuidOf } from './ids.ts';
+import { uuidOf } from '../lib/names/uuids.ts';
 import type { PipelineResource } from './pipelines/pipeline.ts';
 import { regionRef, stackRef } from './stack.ts';
 import type { BuildResource } from './deploys/build.ts';

@@ -1,7 +1,7 @@
 import { notFound } from '../errors.ts';
 import type { App } from '../ledger/apps/app-types.ts';
-import { uuidOf } from './ids.ts';
-import { isoTime } from './time.ts';
+import { uuidOf } from '../lib/names/uuids.ts';
+import { isoTime } from '../lib/text/iso-time.ts';
 import { ONE_ARCHITECTURE } from '../lib/settings/one-architecture.ts';
 
 /** Features that can be enabled per app. */

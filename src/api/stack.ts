@@ -1,6 +1,6 @@
 import { DEFAULT_STACK } from '../stacks.ts';
-import { uuidOf } from './ids.ts';
-import { isoTime } from './time.ts';
+import { uuidOf } from '../lib/names/uuids.ts';
+import { isoTime } from '../lib/text/iso-time.ts';
 
 /** The default stack, under the name that classic buildpacks expect. */
 export const STACK_NAME = DEFAULT_STACK.name;

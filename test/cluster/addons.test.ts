@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { PeerId } from '../../src/ids.ts';
 import { rendezvousOrder } from '../../src/ledger/home.ts';
 import type { AddonResource } from '../../src/api/addons/addon.ts';
-import { uuidOf } from '../../src/api/ids.ts';
+import { uuidOf } from '../../src/lib/names/uuids.ts';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
 import { Acme, urlOf } from '../data/addons/acme.ts';
 import { eventually } from '../helpers/eventually.ts';

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { SignInResource } from '../../../src/api/monitoring/overview.ts';
-import { isoTime } from '../../../src/api/time.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import { notFound } from '../../../src/errors.ts';
 
 const VALID_MS = 5 * 60_000;

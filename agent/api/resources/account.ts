@@ -3,7 +3,7 @@ import { accountResource, userResource } from '../../../src/api/people/account.t
 import type { AccountResource, UserResource } from '../../../src/api/people/account.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { accountEndpoints } from '../../../src/api/endpoints/account.ts';
-import { userUuid } from '../../../src/api/ids.ts';
+import { userUuid } from '../../../src/lib/names/uuids.ts';
 import { findMember } from '../../../src/api/people/team.ts';
 import { sameUser } from '../../../src/rights.ts';
 import { ok } from '../api.ts';

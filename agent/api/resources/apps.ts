@@ -1,11 +1,11 @@
 import { randomInt } from 'node:crypto';
 import { PlatformError } from '../../../src/errors.ts';
-import { isoTime } from '../../../src/api/time.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import type { AppId } from '../../../src/ids.ts';
 import { isGoing, liveAddons } from '../../../src/ledger/addons/attachments.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { appResource } from '../../../src/api/app.ts';
-import { userUuid } from '../../../src/api/ids.ts';
+import { userUuid } from '../../../src/lib/names/uuids.ts';
 import { teamRef } from '../../../src/api/people/team.ts';
 import { sameUser } from '../../../src/rights.ts';
 import type { AppResource } from '../../../src/api/app.ts';

@@ -11,8 +11,8 @@ import {
   teamCollaboratorEndpoints,
   transferEndpoints,
 } from '../../../src/api/endpoints/collaborators.ts';
-import { uuidOf } from '../../../src/api/ids.ts';
-import { isoTime } from '../../../src/api/time.ts';
+import { uuidOf } from '../../../src/lib/names/uuids.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import { PERMISSIONS_DEFAULT, sameUser } from '../../../src/rights.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';

@@ -11,7 +11,7 @@ import type { Api, ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { unusedChanges, type ConfigInUseResource } from '../../../src/api/deploys/config-in-use.ts';
-import { releaseUuid } from '../../../src/api/ids.ts';
+import { releaseUuid } from '../../../src/lib/names/uuids.ts';
 import { readyFallback } from '../../../src/ledger/outcomes/fallback.ts';
 import { runningConfig } from '../../../src/ledger/traffic/addon-changes.ts';
 import { canaryRelease } from '../../../src/ledger/traffic/canary-dynos.ts';

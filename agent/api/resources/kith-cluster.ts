@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import { clusterResource } from '../../../src/api/hosts/cluster.ts';
 import type { ClusterResource, InviteResource } from '../../../src/api/hosts/cluster.ts';
-import { isoTime } from '../../../src/api/time.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { clusterEndpoints } from '../../../src/api/endpoints/kith-cluster.ts';
 import { created, ok } from '../api.ts';

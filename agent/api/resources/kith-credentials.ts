@@ -2,7 +2,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { callerOf, roleOf } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { credentialEndpoints } from '../../../src/api/endpoints/kith-credentials.ts';
-import { uuidOf } from '../../../src/api/ids.ts';
+import { uuidOf } from '../../../src/lib/names/uuids.ts';
 import type { SignInResource } from '../../../src/api/monitoring/overview.ts';
 import { mustBeNameOfPerson } from '../../../src/api/people/first-admin.ts';
 import type { FirstLinkResource } from '../../../src/api/people/sharing.ts';
@@ -14,7 +14,7 @@ import type {
   PasskeyOptionsResource,
 } from '../../../src/api/sign-in/credential.ts';
 import { whyNoPasskeys } from '../../../src/api/sign-in/passkey-origin.ts';
-import { isoTime } from '../../../src/api/time.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import { tokenHash } from '../../../src/api/people/token.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { CommandOf } from '../../../src/ledger/command.ts';

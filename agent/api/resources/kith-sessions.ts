@@ -2,7 +2,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { sessionEndpoints } from '../../../src/api/endpoints/kith-credentials.ts';
 import { isUsable, type DeviceResource, type SessionResource } from '../../../src/api/sign-in/credential.ts';
-import { isoTime } from '../../../src/api/time.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import { tokenHash, tokenText } from '../../../src/api/people/token.ts';
 import { mayNameFirstAdmin, mustBeNameOfPerson } from '../../../src/api/people/first-admin.ts';
 import { PlatformError } from '../../../src/errors.ts';

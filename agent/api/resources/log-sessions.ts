@@ -1,6 +1,6 @@
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import { outputPermission } from '../server-output.ts';
-import { isoTime } from '../../../src/api/time.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import type { LogFilter } from '../../../src/monitoring/logs/line.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { logSessionEndpoints } from '../../../src/api/endpoints/log-sessions.ts';

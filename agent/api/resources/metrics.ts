@@ -26,7 +26,7 @@ import {
   type MetricsRange,
 } from '../../../src/monitoring/metrics/series-types.ts';
 import { listPages } from '../../../src/monitoring/metrics/visits/list-pages.ts';
-import { isoTime } from '../../../src/api/time.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 
 /** Keeps a peer's reply for a week of busy apps below its limit of 1 MiB. */
 const APPS_AT_ONCE = 15;

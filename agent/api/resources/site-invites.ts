@@ -2,7 +2,7 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import type { siteEndpoints } from '../../../src/api/endpoints/kith-sites.ts';
 import { officeAddresses } from '../../../src/api/sites/office-addresses.ts';
 import type { InvitedSiteResource } from '../../../src/api/sites/site.ts';
-import { isoTime } from '../../../src/api/time.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { mustBeReal } from '../../../src/ledger/settings/standing.ts';
 import { linksOf, mustFindSite } from '../../../src/ledger/sites/links.ts';

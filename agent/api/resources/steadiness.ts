@@ -4,7 +4,7 @@ import { canaryResource } from '../../../src/api/deploys/traffic.ts';
 import { listedDynos } from '../../../src/api/dynos/autosleep.ts';
 import { formationResource, processTypes } from '../../../src/api/dynos/formation.ts';
 import { releaseEndpoints, steadinessQuery } from '../../../src/api/endpoints/releases.ts';
-import { releaseUuid } from '../../../src/api/ids.ts';
+import { releaseUuid } from '../../../src/lib/names/uuids.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import { STEADY_MS } from '../../../src/outcomes/limits.ts';
 import { outcomeOf } from '../../../src/ledger/outcomes/outcome-of.ts';

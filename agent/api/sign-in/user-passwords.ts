@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Logger } from 'pino';
 import { z } from 'zod';
-import { userUuid } from '../../../src/api/ids.ts';
+import { userUuid } from '../../../src/lib/names/uuids.ts';
 import { BUDGET_KINDS, type Attempts, type Budget } from '../../../src/api/sign-in/attempts.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { OpId } from '../../../src/ids.ts';

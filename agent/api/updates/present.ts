@@ -9,10 +9,10 @@ import type {
 } from '../../../src/api/updates/update.ts';
 import type { CatalogueEntryResource } from '../../../src/api/install.ts';
 import { slugIdOf } from '../../../src/api/deploys/slug.ts';
-import { releaseUuid } from '../../../src/api/ids.ts';
+import { releaseUuid } from '../../../src/lib/names/uuids.ts';
 import type { ReleaseId } from '../../../src/ids.ts';
 import { imageVersion } from '../../../src/ledger/images/image-version.ts';
-import { isoTime } from '../../../src/api/time.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { runningImage } from '../../../src/ledger/images/running-image.ts';
 import { RUNNING_STAGES, type RestorePoint } from '../../../src/ledger/restore-points/point-types.ts';

@@ -1,6 +1,6 @@
 import type { TagNews } from '../../../src/api/updates/update.ts';
 import { mustRunImage } from '../../../src/api/deploys/image.ts';
-import { isoTime } from '../../../src/api/time.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import { messageOf } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
 import { MissingImage } from '../../../src/deploys/images/missing-image.ts';

@@ -10,7 +10,7 @@ import type {
 } from '../../../src/ledger/addons/addon-types.ts';
 import type { Command } from '../../../src/ledger/command.ts';
 import type { Sealed } from '../../../src/ledger/values.ts';
-import { uuidOf } from '../../../src/api/ids.ts';
+import { uuidOf } from '../../../src/lib/names/uuids.ts';
 import type { AddonConfig, PlanChangeReply, ProvisionReply } from '../../../src/interfaces/addon-provider.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { PROVIDER_DOMAIN } from '../../../src/ledger/events/actor.ts';

@@ -7,7 +7,7 @@
  * 3. Set the app's password, and record `open`.
  */
 import { runningDynos } from '../../../src/api/dynos/dyno.ts';
-import { isoTime } from '../../../src/api/time.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import { isReachable } from '../../../src/data/backups/plan-recovery.ts';
 import { SKEW_MS_MIN } from '../../../src/clock-skew.ts';
 import {

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { liveApps } from '../../../src/api/app.ts';
 import { shortBackupId } from '../../../src/ledger/backups/describe-backup.ts';
-import { isoTime } from '../../../src/api/time.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import {
   type StoredBackup,
   databaseBackups,

@@ -1,5 +1,5 @@
 import { peerRef } from '../../../src/api/peer-names.ts';
-import { isoTime } from '../../../src/api/time.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import type { AppVolume } from '../../../src/data/backups/obstacles.ts';
 import { databaseBackups } from '../../../src/ledger/backups/stored-backups.ts';
 import { explain, notFound, PlatformError } from '../../../src/errors.ts';

@@ -2,7 +2,7 @@ import { findService, mustFindPlan } from '../../../src/api/addons/addon-service
 import { missingAddon } from '../../../src/api/addons/missing-addon.ts';
 import { messageOf } from '../../../src/errors.ts';
 import type { AddonService } from '../../../src/interfaces/addon-provider.ts';
-import { uuidOf } from '../../../src/api/ids.ts';
+import { uuidOf } from '../../../src/lib/names/uuids.ts';
 import type { AddonWish } from '../../../src/deploys/builds/app-json.ts';
 import type { AddonId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';

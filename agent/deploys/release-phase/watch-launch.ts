@@ -16,7 +16,7 @@ import {
   type Verdict,
 } from '../../../src/api/deploys/verdict.ts';
 import { releaseResource, type ReleaseResource } from '../../../src/api/deploys/release.ts';
-import { releaseUuid } from '../../../src/api/ids.ts';
+import { releaseUuid } from '../../../src/lib/names/uuids.ts';
 import type { PushedRelease, Releases } from '../../../src/interfaces/releases.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Release } from '../../../src/ledger/releases/release-types.ts';

@@ -9,7 +9,7 @@ import type { Repository } from '../../../src/ledger/repositories/repository-typ
 import { roleOf } from '../../../src/api/access.ts';
 import { isLocalUser } from '../../../src/ledger/access/permissions.ts';
 import type { PullRequest } from '../../../src/api/deploys/git-host.ts';
-import { uuidOf } from '../../../src/api/ids.ts';
+import { uuidOf } from '../../../src/lib/names/uuids.ts';
 import { hasNewcomer, planReviews, reviewedBy } from '../../../src/api/pipelines/plan-reviews.ts';
 import type { ReviewStep } from '../../../src/api/pipelines/plan-reviews.ts';
 import { DEPLOY_KEY, HOOK_SECRET, REPOSITORY_TOKEN } from '../../../src/api/deploys/repository.ts';

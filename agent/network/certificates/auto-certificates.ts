@@ -28,7 +28,7 @@ import { findWanted, type WantedCertificate } from '../../../src/ledger/domains/
 import { mustHaveRoom } from '../../../src/ledger/domains/decide-cert.ts';
 import type { Duty } from '../../../src/ledger/duty.ts';
 import { ORDER_RETRY, failuresKnown, failureStatus, orderDueAt } from '../../../src/api/certificates/acm.ts';
-import { uuidOf } from '../../../src/api/ids.ts';
+import { uuidOf } from '../../../src/lib/names/uuids.ts';
 import { certName } from '../../../src/api/certificates/sni-endpoint.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';

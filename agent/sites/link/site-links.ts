@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
-import { isoTime } from '../../../src/api/time.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type {

@@ -1,5 +1,5 @@
 import type { AddonId } from '../../ids.ts';
-import { uuidOf } from '../ids.ts';
+import { uuidOf } from '../../lib/names/uuids.ts';
 
 /** Generates a name like `acme-redis-curved-12345`. The word and number are derived from the id. */
 export function addonNameOf(service: string, id: AddonId): string {

@@ -2,8 +2,8 @@ import { planForHeroku, serviceForHeroku } from '../../lib/databases/heroku-name
 import { notFound } from '../../errors.ts';
 import type { ProviderManifest } from '../../ledger/addons/provider-types.ts';
 import type { AddonPlan, AddonService } from '../../interfaces/addon-provider.ts';
-import { uuidOf } from '../ids.ts';
-import { isoTime } from '../time.ts';
+import { uuidOf } from '../../lib/names/uuids.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { replacementFor } from './missing-addon.ts';
 
 export type PriceResource = {

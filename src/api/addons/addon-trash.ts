@@ -4,7 +4,7 @@ import { isGoing } from '../../ledger/addons/attachments.ts';
 import { DUMP_KEPT_MS, dumpsInReach } from '../../ledger/reach.ts';
 import type { View } from '../../ledger/view.ts';
 import { appRef, type AppRef } from '../app.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 /** The saved data of a destroyed add-on. */
 export type TrashedAddonResource = {

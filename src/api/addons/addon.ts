@@ -7,7 +7,7 @@ import type { AddonService } from '../../interfaces/addon-provider.ts';
 import { planResource, priceOf, serviceResource } from './addon-service.ts';
 import type { AddonServiceRef, AddonServiceResource, PlanResource, PriceResource } from './addon-service.ts';
 import { appRef, type AppRef } from '../app.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 export type AddonResource = {
   readonly id: string;

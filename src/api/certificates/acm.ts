@@ -7,7 +7,7 @@ import { lacksHook, orderedFor, type WantedCertificate } from '../../ledger/doma
 import type { Domain } from '../../ledger/domains/domain-types.ts';
 import { wildcardFailure } from '../../ledger/https/https-duties.ts';
 import type { Https } from '../../ledger/https/https-types.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import type { View } from '../../ledger/view.ts';
 import { needsNewOrder } from '../../ledger/authorities/authority-duties.ts';
 

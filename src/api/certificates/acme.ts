@@ -1,6 +1,6 @@
 import type { View } from '../../ledger/view.ts';
 import { shownUrl } from '../../lib/names/secret-url.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 export const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory';
 

@@ -3,7 +3,7 @@ import { pairInUse, removedPeers } from '../../ledger/https/cluster-domain.ts';
 import { wildcardDuties, wildcardFailure } from '../../ledger/https/https-duties.ts';
 import { isStandIn } from '../../ledger/cluster/standing.ts';
 import type { View } from '../../ledger/view.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 /** The cluster domain and its certificate. */
 export type HttpsResource = {

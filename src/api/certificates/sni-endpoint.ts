@@ -3,8 +3,8 @@ import type { CertId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Cert } from '../../ledger/domains/cert-types.ts';
 import { appRef, type AppRef } from '../app.ts';
-import { uuidOf } from '../ids.ts';
-import { isoTime } from '../time.ts';
+import { uuidOf } from '../../lib/names/uuids.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 /** An app's certificate. The private key is never included in a response. */
 export type SniEndpointResource = {

@@ -11,7 +11,7 @@ import { hostWays } from '../../ledger/ways/host-ways.ts';
 import { isAtLeast, sameUser } from '../../rights.ts';
 import { isAllowed, mayView, type Caller } from '../access.ts';
 import { appRef, liveApps, type AppRef } from '../app.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { awaitedDatabases } from './awaited-databases.ts';
 import { lostWith } from '../../ledger/volumes/lost-volume.ts';
 

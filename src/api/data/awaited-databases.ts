@@ -6,7 +6,7 @@ import { awaitedAttachments, lostSource } from '../../ledger/apps/trash/awaited-
 import { shortBackupId } from '../../ledger/backups/describe-backup.ts';
 import { databaseBackups } from '../../ledger/backups/stored-backups.ts';
 import type { View } from '../../ledger/view.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 export type AwaitedDatabase = {
   readonly name: string;

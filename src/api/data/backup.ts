@@ -15,7 +15,7 @@ import {
 import { unsettledNote } from './unsettled-note.ts';
 import type { View } from '../../ledger/view.ts';
 import { type AppRef, appRef } from '../app.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { standingsOf } from '../../ledger/backups/proofs.ts';
 import { type ProofResource, proofResource } from './proof.ts';
 import type { PeerId } from '../../ids.ts';

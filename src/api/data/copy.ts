@@ -8,7 +8,7 @@ import { backupSubjectText } from '../../ledger/backups/describe-backup.ts';
 import type { View } from '../../ledger/view.ts';
 import { CURRENT_MS, mirrorStatus } from '../../lib/reports/mirror-status.ts';
 import { aboutBackup, isOnRemovedHost, type BackupResource } from './backup.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { followCommand } from '../../lib/databases/servers.ts';
 import { missingState } from './why-vanished.ts';
 

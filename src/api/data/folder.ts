@@ -8,7 +8,7 @@ import { peerRef, type PeerRef } from '../peer-names.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { shortBackupId } from '../../ledger/backups/describe-backup.ts';
 import { folderBackups } from '../../ledger/backups/folder-backups.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 export type FolderResource = {
   readonly name: string;

@@ -5,7 +5,7 @@ import { lostMsOf } from '../../ledger/events/lost-writes.ts';
 import type { View } from '../../ledger/view.ts';
 import { timeOfFolder } from '../files/file-sources.ts';
 import { peerRef } from '../peer-names.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 /** Data that a host has set aside, because it may exist nowhere else. */
 export type KeptCopyResource = {

@@ -11,7 +11,7 @@ import { preciseDuration } from '../../lib/text/duration.ts';
 import { appRef } from '../app.ts';
 import { type DiskSource, ownerOf, sourceOfCopy } from '../files/file-sources.ts';
 import { peerRef } from '../peer-names.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { findSnapshot } from '../updates/point-snapshots.ts';
 import { describePoint } from '../updates/point-words.ts';
 import { lostMsOfKept, timeOfKept } from './kept-copy.ts';

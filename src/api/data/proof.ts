@@ -2,7 +2,7 @@ import { backupSubjectText } from '../../ledger/backups/describe-backup.ts';
 import type { Proof } from '../../ledger/backups/proof-types.ts';
 import { proofText } from '../../ledger/backups/proofs.ts';
 import type { View } from '../../ledger/view.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 /** The result of a test restore. */
 export type ProofResource = {

@@ -6,7 +6,7 @@ import type { Backup } from '../../ledger/volumes/volume-types.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { appRef, type AppRef } from '../app.ts';
 import { peerRef, type PeerRef } from '../peer-names.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 /** A backup stored on a peer. Its volume may no longer exist. */
 export type VolumeBackupResource = {

@@ -4,7 +4,7 @@ import type { View } from '../../ledger/view.ts';
 import { lostVolumeText, lostWith, mirrorHostName } from '../../ledger/volumes/lost-volume.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { appRef, liveApps, type AppRef } from '../app.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { peerRef } from '../peer-names.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { liveCopyOf } from '../survival/live-copy.ts';

@@ -3,10 +3,10 @@ import type { Build } from '../../ledger/releases/release-types.ts';
 import { userResource, type UserResource } from '../people/account.ts';
 import { appRef, type AppRef } from '../app.ts';
 import { buildpackRef } from './buildpack-installation.ts';
-import { releaseUuid } from '../ids.ts';
+import { releaseUuid } from '../../lib/names/uuids.ts';
 import { slugIdOf } from './slug.ts';
 import { STACK_NAME } from '../stack.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 /** A build that is recorded in the ledger or still running. */
 export type AnyBuild = Omit<Build, 'status' | 'hasRules'> & {

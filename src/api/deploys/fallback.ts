@@ -4,7 +4,7 @@ import { currentRelease } from '../../ledger/releases/current-release.ts';
 import { barredTypes } from '../../ledger/outcomes/resumed.ts';
 import { holdOf, standingOf } from '../../ledger/outcomes/standing.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
-import { releaseUuid } from '../ids.ts';
+import { releaseUuid } from '../../lib/names/uuids.ts';
 import { isUndeployed } from '../../ledger/outcomes/is-undeployed.ts';
 
 export type FallbackResource = {

@@ -1,7 +1,7 @@
 import { tagKey } from '../../ledger/registry/fold-registry.ts';
 import type { RegistryTag } from '../../ledger/registry/registry-types.ts';
 import type { ReleaseResource } from './release.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 export type RegistryTagResource = {
   /** `TYPE:TAG` */

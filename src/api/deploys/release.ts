@@ -7,9 +7,9 @@ import { isAllOrNothing, releaseCommandOf } from '../../ledger/releases/release-
 import type { Release, SlugRef } from '../../ledger/releases/release-types.ts';
 import { userResource, type UserResource } from '../people/account.ts';
 import { appRef, type AppRef } from '../app.ts';
-import { releaseUuid } from '../ids.ts';
+import { releaseUuid } from '../../lib/names/uuids.ts';
 import { slugIdOf } from './slug.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { compareReleases, newestReleases } from '../../ledger/releases/release-history.ts';
 import { outcomeOf, warningOf } from '../../ledger/outcomes/outcome-of.ts';
 import type { Outcome } from '../../ledger/outcomes/outcome-types.ts';

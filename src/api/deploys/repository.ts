@@ -8,7 +8,7 @@ import { shownUrl } from '../../lib/names/secret-url.ts';
 import { isAllowed, roleOf } from '../access.ts';
 import { isLocalUser } from '../../ledger/access/permissions.ts';
 import { appRef, type AppRef } from '../app.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { nameApp } from '../../lib/text/name-app.ts';
 import type { Outcome } from '../../ledger/outcomes/outcome-types.ts';
 import { shownDeploy, type ShownDeploy } from '../../ledger/repositories/shown-deploy.ts';

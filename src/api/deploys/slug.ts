@@ -1,8 +1,8 @@
 import type { SlugRef } from '../../ledger/releases/release-types.ts';
-import { slugUuid } from '../ids.ts';
+import { slugUuid } from '../../lib/names/uuids.ts';
 import { stackRef, type NamedResource } from '../stack.ts';
 import { slugKey } from '../../ledger/releases/type-images.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import type { Given } from '../../ledger/given.ts';
 
 export type SlugResource = {

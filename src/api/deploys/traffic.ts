@@ -2,7 +2,7 @@ import type { ReleaseId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { canaryIndexes, canaryObstacle, canaryRelease } from '../../ledger/traffic/canary-dynos.ts';
 import type { Hsts, HttpsRedirect } from '../../ledger/traffic/traffic-types.ts';
-import { releaseUuid } from '../ids.ts';
+import { releaseUuid } from '../../lib/names/uuids.ts';
 
 type ReleaseRef = { readonly id: string; readonly label: string };
 

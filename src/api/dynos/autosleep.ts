@@ -6,7 +6,7 @@ import { quantityOf } from '../../ledger/apps/placement-rules.ts';
 import { reportedSleep } from '../../lib/reports/reported-sleep.ts';
 import { uuidOf } from '../../lib/names/uuid-of.ts';
 import { runningDynos, type RunningDyno } from './dyno.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { canaryIndexes, isCanaryIndex } from '../../ledger/traffic/canary-dynos.ts';
 import { AUTOSLEEP_FIELDS } from '../../previous-release.ts';
 

@@ -1,6 +1,6 @@
 import { CRASH_KINDS, type CrashKind, type Failure } from '../../interfaces/endings.ts';
 import type { View } from '../../ledger/view.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { nameApp } from '../../lib/text/name-app.ts';
 
 const RECENT_MS = 24 * 3_600_000;

@@ -1,5 +1,5 @@
 import type { DynoSize } from '../../dyno-sizes.ts';
-import { uuidOf } from '../ids.ts';
+import { uuidOf } from '../../lib/names/uuids.ts';
 
 export type DynoSizeResource = ReturnType<typeof dynoSizeResource>;
 

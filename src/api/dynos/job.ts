@@ -8,7 +8,7 @@ import type { View } from '../../ledger/view.ts';
 import { nextTick } from '../../dynos/schedule/schedule.ts';
 import { MARKER_VAR } from '../../lib/settings/compose-marker.ts';
 import { appRef, type AppRef } from '../app.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { unmountedField, type TypeMounts } from './type-mounts.ts';
 
 /** `GET /kith/apps/:app/jobs` lists these. */

@@ -12,7 +12,7 @@ import { releasesOfOps } from '../../ledger/releases/release-history.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
 import type { EventResource, EventRow } from '../monitoring/event.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { describeEntry } from './describe-entry.ts';
 import { isOfServer, type Act } from './group-entries.ts';
 import { awaitsData } from '../../ledger/apps/trash/awaited-data.ts';

@@ -1,6 +1,6 @@
 import type { EventResource } from '../monitoring/event.ts';
 import { peerRef } from '../peer-names.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import type { OpId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { backupSubjectText, backupTargetText } from '../../ledger/backups/describe-backup.ts';

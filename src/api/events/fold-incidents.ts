@@ -1,5 +1,5 @@
 import type { EventRow } from '../monitoring/event.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { canExplain, causesOf, CRASHES, outageExplains, type Absence } from './can-explain.ts';
 import { withSteps } from './describe-act.ts';
 import type { ToldIncident } from './tell-incidents.ts';

@@ -1,7 +1,7 @@
 import { mayView, seesAllApps, type Caller } from '../access.ts';
 import type { EventResource, EventRow } from '../monitoring/event.ts';
 import { peerRef } from '../peer-names.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import type { AppId } from '../../ids.ts';
 import type { UnrecordedOutages } from '../../interfaces/outages.ts';
 import type { Entry, EventType, Incident } from '../../ledger/events/event-types.ts';

@@ -12,7 +12,7 @@ import { newStackNote } from '../../monitoring/problems/after-new-stack.ts';
 import type { Clue } from '../../monitoring/problems/problem-types.ts';
 import type { EventResource } from '../monitoring/event.ts';
 import { peerRef } from '../peer-names.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { findApp } from '../app.ts';
 
 /** The add-ons on each database server. */

@@ -19,7 +19,7 @@ import { appRef, liveApps } from '../app.ts';
 import { isCopyForAdmins } from '../data/copy-access.ts';
 import { appsOfFolder } from '../data/folder.ts';
 import { peerRef } from '../peer-names.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import type { FileSourceResource } from './file-types.ts';
 import { COPY_FILES, dynoCopyFolder, parseDynoCopy } from '../../lib/names/dyno-copy.ts';
 

@@ -1,4 +1,4 @@
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import type { FileEntryResource, FolderResource } from './file-types.ts';
 import { folded } from './name-matcher.ts';
 import { encodeRaw, shownOf } from './raw-path.ts';

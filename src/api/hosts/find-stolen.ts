@@ -1,7 +1,7 @@
 import { PlatformError } from '../../errors.ts';
 import type { PeerId } from '../../ids.ts';
 import type { View } from '../../ledger/view.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { mustFindPeer, type PeerResource } from './peer.ts';
 
 /** The host that a report of a theft names. It may have been removed already, and another may have its name by now. */

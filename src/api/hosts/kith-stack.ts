@@ -3,7 +3,7 @@ import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { EngineStack } from '../../interfaces/stack.ts';
 import { archOfKey } from '../../stacks.ts';
 import { peerRef } from '../peer-names.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import type { HostRuntime } from '../../deploys/stack/runtime-types.ts';
 import { isRenewalDue, renewerOf } from '../../deploys/stack/plan-renewal.ts';
 import type { PackageList, Stack } from '../../ledger/cluster/cluster-types.ts';

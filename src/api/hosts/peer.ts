@@ -9,7 +9,7 @@ import { volumesAt } from '../../ledger/volumes/volumes-at.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { leavingAddresses } from '../addresses/address.ts';
 import { isBareName, type PeerRef, peerRef } from '../peer-names.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { unfinishedRecoveries } from '../../ledger/volumes/recovery.ts';
 import { leavingVolumes, stayingDynos, type StayingDyno } from './staying-dynos.ts';
 import { type PeerMirrors, peerMirrors, type PeerVolume, peerVolume } from '../data/peer-volumes.ts';

@@ -3,7 +3,7 @@ import { privilegesOf } from '../../ledger/containers/privileges.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import { appRef, liveApps, type AppRef } from '../app.ts';
 import { peerRef } from '../peer-names.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import {
   afterDeadHost,
   afterDeletion,

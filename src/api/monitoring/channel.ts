@@ -1,6 +1,6 @@
 import type { Channel, Told } from '../../ledger/notifications/notify-types.ts';
 import { describeTarget, type Target } from '../../lib/names/channel-url.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import type { Beat } from '../../interfaces/notifications.ts';
 
 export type ChannelResource = {

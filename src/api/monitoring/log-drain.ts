@@ -2,7 +2,7 @@ import { notFound } from '../../errors.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { LogDrain } from '../../ledger/log-drains/drain-types.ts';
 import { appRef, type AppRef } from '../app.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 export type LogDrainResource = {
   readonly id: string;

@@ -1,6 +1,6 @@
 import type { UserEmail } from '../../ledger/values.ts';
-import { userUuid } from '../ids.ts';
-import { isoTime } from '../time.ts';
+import { userUuid } from '../../lib/names/uuids.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 export type UserResource = { readonly id: string; readonly email: string };
 

@@ -1,7 +1,7 @@
 import type { Token } from '../../ledger/access/access-types.ts';
 import { userResource } from './account.ts';
-import { uuidOf } from '../ids.ts';
-import { isoTime } from '../time.ts';
+import { uuidOf } from '../../lib/names/uuids.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import type { IssuerResource } from './issuer.ts';
 
 /** A token, in the form of a Heroku OAuth authorization. */

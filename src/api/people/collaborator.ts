@@ -6,9 +6,9 @@ import { roleOf } from '../access.ts';
 import { permissionsOn } from '../../ledger/access/permissions.ts';
 import { userResource, type UserResource } from './account.ts';
 import { appRef, type AppRef } from '../app.ts';
-import { userUuid, uuidOf } from '../ids.ts';
+import { userUuid, uuidOf } from '../../lib/names/uuids.ts';
 import { permissionResource } from './team.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 export type CollaboratorResource = ReturnType<typeof collaboratorResource>;
 

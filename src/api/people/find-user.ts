@@ -1,7 +1,7 @@
 import type { UserEmail } from '../../ledger/values.ts';
 import type { View } from '../../ledger/view.ts';
 import { sameUser } from '../../rights.ts';
-import { userUuid } from '../ids.ts';
+import { userUuid } from '../../lib/names/uuids.ts';
 
 /**
  * Finds a user known to the cluster, by e-mail address or id.

@@ -1,7 +1,7 @@
 import type { OpenPass, Pass, Source } from '../../ledger/issued/issued-types.ts';
 import { openPasses, treeOf } from '../../ledger/issued/passes.ts';
 import type { View } from '../../ledger/view.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { isExpired } from './token.ts';
 import { issuerResource, type IssuerResource } from './issuer.ts';
 

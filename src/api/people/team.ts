@@ -3,8 +3,8 @@ import { firstLinks, isInvited } from '../../ledger/access/invited.ts';
 import type { View } from '../../ledger/view.ts';
 import { PERMISSIONS, PERMISSION_DESCRIPTIONS, sameUser, type Permission, type Role } from '../../rights.ts';
 import { userResource } from './account.ts';
-import { userUuid, uuidOf } from '../ids.ts';
-import { isoTime } from '../time.ts';
+import { userUuid, uuidOf } from '../../lib/names/uuids.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { hostTokenNames } from '../../ledger/issued/fold-issued.ts';
 
 export type TeamRef = { readonly id: string; readonly name: string };

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Token } from '../../ledger/access/access-types.ts';
 import type { Role } from '../../rights.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import type { IssuerResource } from './issuer.ts';
 
 export type TokenResource = {

@@ -3,8 +3,8 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import type { Setup } from '../../ledger/pipelines/setup-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { appRef, type AppRef } from '../app.ts';
-import { userUuid } from '../ids.ts';
-import { isoTime } from '../time.ts';
+import { userUuid } from '../../lib/names/uuids.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 export type AppSetupResource = {
   readonly id: string;

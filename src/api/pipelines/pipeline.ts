@@ -6,8 +6,8 @@ import type { View } from '../../ledger/view.ts';
 import { isAllowed, seesAllApps, type Caller, mayView } from '../access.ts';
 import { appRef, liveApps, type AppRef } from '../app.ts';
 import { sameUser } from '../../rights.ts';
-import { userUuid, uuidOf } from '../ids.ts';
-import { isoTime } from '../time.ts';
+import { userUuid, uuidOf } from '../../lib/names/uuids.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 export type PipelineResource = {
   readonly id: string;

@@ -3,7 +3,7 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import type { Pipeline } from '../../ledger/pipelines/pipeline-types.ts';
 import type { View } from '../../ledger/view.ts';
 import type { PullRequest } from '../deploys/git-host.ts';
-import { uuidOf } from '../ids.ts';
+import { uuidOf } from '../../lib/names/uuids.ts';
 
 /** Automatic review apps per pipeline. The newest pull requests go first; the rest wait until one is closed. */
 export const REVIEW_APPS_MAX = 20;

@@ -1,7 +1,7 @@
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Pipeline } from '../../ledger/pipelines/pipeline-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { DAY_MS } from '../../durations.ts';
 
 /** As on Heroku. */

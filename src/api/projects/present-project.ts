@@ -4,7 +4,7 @@ import type { View } from '../../ledger/view.ts';
 import type { Permission } from '../../rights.ts';
 import { isAllowed, mayView, type Caller } from '../access.ts';
 import { allowedActions, CLUSTER_ACTIONS } from '../people/allowed-actions.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import type { FoundProject } from './find-projects.ts';
 import type { ProjectResource, ProjectRevisionResource } from './project.ts';
 

@@ -5,8 +5,8 @@ import type { View } from '../../ledger/view.ts';
 import { hookRefusal } from '../../ledger/zones/must-not-be-reserved.ts';
 import { acmChangedAt, acmStanding, type AcmStanding, type AcmStatus } from '../certificates/acm.ts';
 import { appRef, type AppRef } from '../app.ts';
-import { uuidOf } from '../ids.ts';
-import { isoTime } from '../time.ts';
+import { uuidOf } from '../../lib/names/uuids.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 export type DomainResource = {
   readonly id: string;

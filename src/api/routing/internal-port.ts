@@ -4,7 +4,7 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import type { InternalPort } from '../../ledger/internal-ports/port-types.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { appRef, type AppRef } from '../app.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { REPLICATION_TYPE } from '../../lib/databases/takes-orders.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { followCommand } from '../../lib/databases/servers.ts';

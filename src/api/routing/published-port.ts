@@ -6,7 +6,7 @@ import type { View } from '../../ledger/view.ts';
 import { type PortClaim } from '../../ledger/published-ports/port-claims.ts';
 import type { Protocol } from '../../ledger/published-ports/published-types.ts';
 import { appRef, type AppRef } from '../app.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import type { ProblemResource } from '../../monitoring/problems/problem-types.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 

@@ -1,5 +1,5 @@
 import type { Credential } from '../../ledger/credentials/credential-types.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 export const PASSWORD_LENGTH_MIN = 12;
 /** COSE numbers of ES256, EdDSA and RS256. */

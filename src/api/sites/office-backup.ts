@@ -5,7 +5,7 @@ import { policyOf } from '../../ledger/protection/policy.ts';
 import type { Link } from '../../ledger/sites/site-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { nextTick } from '../../dynos/schedule/schedule.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { foreignText } from './base-part.ts';
 import { FAULT_LENGTH_MAX } from './usage-part.ts';
 

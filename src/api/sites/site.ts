@@ -1,6 +1,6 @@
 import type { Contact, SiteLinks } from '../../interfaces/site-links.ts';
 import type { Link, Purpose, Side } from '../../ledger/sites/site-types.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { siteReleases, type SiteRelease } from './rollout.ts';
 import { BASE_PART, type SiteHost, type SiteProblem } from './base-part.ts';
 import type { View } from '../../ledger/view.ts';

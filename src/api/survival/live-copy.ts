@@ -13,7 +13,7 @@ import { peerRef } from '../peer-names.ts';
 import type { PeerId } from '../../ids.ts';
 import type { LiveCopyResource, VerificationResource } from './live-copy-types.ts';
 import { NOT_VERIFIED, type VerificationFact } from '../../lib/reports/mirror.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { diskTrouble } from '../../lib/limits/disk-need.ts';
 import { wantedWaitMs } from '../../data/live-copies/failover-wait.ts';
 

@@ -4,7 +4,7 @@ import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import type { VolumePlace } from '../../ledger/volumes/volume-types.ts';
 import { peerRef } from '../peer-names.ts';
-import { isoTime } from '../time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 
 export type Takeover = {
   readonly cause: 'failover' | 'forced';

@@ -1,6 +1,6 @@
 /* A box's clock may be wrong, and its card may be an old copy. Neither may make older data count as a site's newest. */
 import type { BackupOrder } from '../../api/sites/office-backup.ts';
-import { isoTime } from '../../api/time.ts';
+import { isoTime } from '../../lib/text/iso-time.ts';
 import { newestOfEachCluster, parseArchiveName } from '../backups/backup-names.ts';
 import { isOfficeTarget } from '../../ledger/backups/backup-sites.ts';
 import { storedBackups } from '../../ledger/backups/stored-backups.ts';

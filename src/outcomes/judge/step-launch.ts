@@ -1,5 +1,5 @@
 import { listedDynos } from '../../api/dynos/autosleep.ts';
-import { releaseUuid } from '../../api/ids.ts';
+import { releaseUuid } from '../../lib/names/uuids.ts';
 import type { DynoResource } from '../../api/dynos/dyno.ts';
 import { checkFailure, crashFailure } from './hopeless-dynos.ts';
 import { describeUnplaced } from '../../api/dynos/slot-dyno.ts';

@@ -1,5 +1,5 @@
 import { dynoResource, runningDynos } from '../../api/dynos/dyno.ts';
-import { releaseUuid } from '../../api/ids.ts';
+import { releaseUuid } from '../../lib/names/uuids.ts';
 import { checkFailure, describeCrash } from '../../outcomes/judge/hopeless-dynos.ts';
 import { failedDynos } from '../../outcomes/judge/steadiness.ts';
 import { STEADY_MS, UPDATE_AGE_MS_MAX } from '../../outcomes/limits.ts';

@@ -1,6 +1,6 @@
 import { keyFingerprint } from '../../api/hosts/package-signature.ts';
 import { upgradeResource, type UpgradeResource } from '../../api/hosts/upgrade.ts';
-import { uuidOf } from '../../api/ids.ts';
+import { uuidOf } from '../../lib/names/uuids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { isOlderBuild } from '../../ledger/upgrades/older-build.ts';
 import { NOTE_LENGTH_MAX } from '../../ledger/upgrades/upgrade-types.ts';

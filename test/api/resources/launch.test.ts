@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ProcessType } from '../../../src/ids.ts';
 import type { DynoResource } from '../../../src/api/dynos/dyno.ts';
-import { releaseUuid } from '../../../src/api/ids.ts';
+import { releaseUuid } from '../../../src/lib/names/uuids.ts';
 import { lookAtLaunch } from '../../../src/api/deploys/launch.ts';
 import { dynoOf, releaseOf } from '../../cli/resources.ts';
 import { app, release, slugOf } from './builders.ts';

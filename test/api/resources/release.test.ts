@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { releaseUuid } from '../../../src/api/ids.ts';
+import { releaseUuid } from '../../../src/lib/names/uuids.ts';
 import {
   mustFindRelease,
   mustFindSlug,

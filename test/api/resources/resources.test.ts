@@ -10,8 +10,8 @@ import { checkConfigSize, configVars } from '../../../src/api/config-vars.ts';
 import { domainResources, mustFindDomain } from '../../../src/api/routing/domain.ts';
 import { errorResource } from '../../../src/api/error.ts';
 import { formationResource, processTypes, quantityUpdate } from '../../../src/api/dynos/formation.ts';
-import { uuidOf } from '../../../src/api/ids.ts';
-import { isoTime } from '../../../src/api/time.ts';
+import { uuidOf } from '../../../src/lib/names/uuids.ts';
+import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { app, release, slugOf } from './builders.ts';
 

@@ -1,5 +1,5 @@
 /* Fetches the volumes that a restored cluster still awaits (src/ledger/volumes/awaited-volumes.ts). */
-import { isoTime } from '../../../../src/api/time.ts';
+import { isoTime } from '../../../../src/lib/text/iso-time.ts';
 import type { AppVolume } from '../../../../src/data/backups/obstacles.ts';
 import { olderBackups } from '../../../../src/data/backups/plan-restore.ts';
 import { findAwaitedBackup, inOrderOfSize } from '../../../../src/data/backups/restore-order.ts';

@@ -10,7 +10,7 @@ import {
 } from '../../../../src/data/backups/backup-names.ts';
 import type { FoundBackup } from '../../../../src/data/backups/inherit-target.ts';
 import { snapshotsIn } from '../../../../src/data/backups/restic-rules.ts';
-import { isoTime } from '../../../../src/api/time.ts';
+import { isoTime } from '../../../../src/lib/text/iso-time.ts';
 import { explain, PlatformError } from '../../../../src/errors.ts';
 import type { BlobId } from '../../../../src/ids.ts';
 import type { BackupFile, BackupTarget } from '../../../../src/ledger/backups/backup-types.ts';

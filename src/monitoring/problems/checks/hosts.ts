@@ -17,7 +17,7 @@ import { mergeRuntimes } from '../../../deploys/stack/merge-runtimes.ts';
 import type { HostRuntime } from '../../../deploys/stack/runtime-types.ts';
 import { IMPORTING_STACK, NO_STACK } from '../../../deploys/stack/stack-order.ts';
 import { currentName } from '../../../api/hosts/peer.ts';
-import { isoTime } from '../../../api/time.ts';
+import { isoTime } from '../../../lib/text/iso-time.ts';
 import { volumesAt } from '../../../ledger/volumes/volumes-at.ts';
 import { stillOnText } from '../../../data/backups/takeover-evidence.ts';
 import { diskLevels, type DiskLevel } from '../../../lib/limits/disk-filling.ts';

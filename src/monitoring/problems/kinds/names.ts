@@ -1,4 +1,4 @@
-import { isoTime } from '../../../api/time.ts';
+import { isoTime } from '../../../lib/text/iso-time.ts';
 import { digest } from '../../../ledger/codec.ts';
 import { CLUSTER_ALARM, HOST_ALARM, REPAIR_MS } from '../alarm-rules.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';

@@ -1,6 +1,6 @@
-import type { AppId, BlobId, ProcessType, ReleaseId } from '../ids.ts';
-import type { UserEmail } from '../ledger/values.ts';
-import { uuidOf } from '../lib/names/uuid-of.ts';
+import type { AppId, BlobId, ProcessType, ReleaseId } from '../../ids.ts';
+import type { UserEmail } from '../../ledger/values.ts';
+import { uuidOf } from './uuid-of.ts';
 
 export { uuidOf };
 
