@@ -71,11 +71,7 @@ export function formationOf(overrides: Partial<FormationResource> = {}): Formati
     command: 'node server.js',
     quantity: 1,
     size: 'Basic',
-<<<<<<< Updated upstream
     dyno_size: { id: 'size-id', name: overrides.size ?? 'Basic' },
-=======
-    dyno_size: { id: 'basic', name: 'Basic' },
->>>>>>> Stashed changes
     ...times,
     ...overrides,
   };
