@@ -75,7 +75,7 @@ export class AppRepos {
    * is unavailable, because a push onto stale history could undo another peer's release.
    */
   async refresh(app: App): Promise<void> {
-    const { blobs, gitHolders, localPeer } = this.#options;
+    const { blobs, gitHolders } = this.#options;
     const branch = deployedPush(app);
     const fetch = (bundle: BlobId): Promise<void> => blobs.fetch(bundle, gitHolders(bundle));
     try {

@@ -35,7 +35,7 @@ export async function installEntry(
   await applyEarlyChanges(context, first.changes);
   const isSecured = entry.https && !options.url && (await requireHttpsIfNew(context.api, project));
   const compared = await compareEntry(context, entry, { ...asked, first, isRepeated: true });
-  const { plan, changes, app } = compared;
+  const { changes, app } = compared;
   await keepRun(context, compared, () => applyChanges(context, changes));
   const apps = changes.map(({ service }) => service.app);
   await protectApps(context, apps, { backsUp, liveCopies, caches: entry.caches });
