@@ -56,8 +56,6 @@ export function dynoOf(overrides: Partial<DynoResource> = {}): DynoResource {
     crashes: 0,
     last_end: null,
     peer: { id: 'peer-a', name: 'pi-1' },
-    crashes: 0,
-    last_end: null,
     ...times,
     ...overrides,
   };
