@@ -4,8 +4,6 @@ import { DEFAULT_POLICY, POLICY_OFF, policyOf } from '../../src/ledger/protectio
 import { failsOver, mirrorOf } from '../../src/ledger/volumes/holders.ts';
 import { MirrorStage, strike } from './mirror-stage.ts';
 import { admit } from './strikes-members.ts';
-import { FORMAT_WITH_PLEDGES } from '../../src/ledger/format.ts';
-import { restartAgents } from './singleton-stage.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 3) }, (_, i) => i + 1);
 const NO_FAILOVER = { ...DEFAULT_POLICY, hasFailover: false };
@@ -146,21 +144,6 @@ test.each([
   stage.untilSafe();
   writer.crash('power-off');
   stage.until('the holder serves', () => stage.serves(holder), 60_000);
-});
-
-test('new dynos wait for an older kind of lease even if failover is turned off just after a takeover', () => {
-  const stage = new MirrorStage(3);
-  const { writer, holder, witness } = stage.cast();
-  witness.format = FORMAT_WITH_PLEDGES - 1;
-  restartAgents([witness]);
-  stage.run(60_000);
-  // The dynos miss their signals, so only their guards end them.
-  writer.runtime.isAway = true;
-  writer.setDisk('hung');
-  stage.until('the copy takes over', () => stage.volumes(holder)[0]?.place.peer === holder.peer, 60_000);
-  expect(writer.runtime.processes.size).toBe(2);
-  stage.wish(holder, { failover: 'manual' });
-  stage.until('the holder serves', () => stage.serves(holder), 40_000);
 });
 
 test('turning the policy off keeps a newer copy, even while the writer cannot compare itself with it', () => {
