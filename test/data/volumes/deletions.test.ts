@@ -14,7 +14,6 @@ import { VolumeWork } from '../../../agent/data/volumes/volume-work.ts';
 import type { PeerFacts, Verdict } from '../../../src/facts.ts';
 import type { OpId, VolumeId } from '../../../src/ids.ts';
 import { handOver } from '../../../src/ledger/volumes/decide-mirror.ts';
-import { firstRoles } from '../../../src/ledger/volumes/roles.ts';
 import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
 import { withFollower } from '../../../src/data/roles/changes.ts';
 import { planVolumes } from '../../../src/data/volumes/plan-volumes.ts';
