@@ -33,7 +33,7 @@ async function run(line: string, isTerminal: boolean, routes: Record<string, unk
   await using stub = await StubApi.start();
   stub.on('PATCH /apps/blog/config-vars', { A: '1' }).on('GET /apps/blog/formation', [formationOf()]);
   const starting = { state: 'starting', wanted: 1, ready: 0, is_settled: false, dynos: [] };
-  stub.on('GET /kith/apps/blog/releases/r7/*', starting);
+  if (line === 'ps:wait') stub.on('GET /kith/apps/blog/releases/r7/*', starting);
   for (const [path, answers] of Object.entries({ dynos: [[]], ...routes }))
     stub.on(`GET /apps/blog/${path}`, inTurn(...answers));
   const env = { KITH_HOST: stub.host, KITH_TOKEN: 'secret', KITH_APP: 'blog', NO_COLOR: '1' };
