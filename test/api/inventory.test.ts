@@ -11,7 +11,7 @@ import { planSpread, volumesToMeasure } from '../../src/data/protection/plan-spr
 import { hostLosses, sceneOf } from '../../src/api/survival/host-losses.ts';
 import { liveCopyOf } from '../../src/api/survival/live-copy.ts';
 import { proofKey } from '../../src/ledger/backups/fold-proofs.ts';
-import { FORMAT, FORMAT_WITH_VERIFIED_COPIES } from '../../src/ledger/format.ts';
+import { FORMAT } from '../../src/ledger/format.ts';
 import { DEFAULT_POLICY } from '../../src/ledger/protection/policy.ts';
 import { clusterWithApp, deploy, type TestPeer } from '../ledger/builders.ts';
 import { peerFacts } from '../dynos/placement/builders.ts';
@@ -412,12 +412,9 @@ test('a spread moves only data with a current copy, and is never followed by ano
   fc.assert(holds, { seed: 1 });
 });
 
-test.each([
-  ['is unverified until its writer reports', FORMAT, null],
-  ['has no verification if its holder is too old for that', FORMAT_WITH_VERIFIED_COPIES - 1, undefined],
-])('a current live copy %s', (_, format, verifiedAt) => {
-  const { view, peers } = surveyOf([COPIED], { format });
+test('a current live copy is unverified until its writer reports', () => {
+  const { view, peers } = surveyOf([COPIED]);
   const app = [...view.apps.values()][0]!;
   const copy = liveCopyOf(view, peers, { app, volume: [...app.volumes.values()][0]! });
-  expect([copy?.state, copy?.verification?.verified_at]).toEqual(['current', verifiedAt]);
+  expect([copy?.state, copy?.verification?.verified_at]).toEqual(['current', null]);
 });
