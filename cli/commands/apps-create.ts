@@ -3,8 +3,8 @@ import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { gitBase, gitUrl, setUpGit } from '../lib/deploys/push/git-setup.ts';
 import { git, listRemotes } from '../lib/deploys/push/git.ts';
-import { shellQuote } from '../lib/print/quote.ts';
 import { otherUrlLines, urlToOpen } from '../../src/lib/names/app-urls.ts';
+import { shellQuote } from '../../src/lib/text/shell-quote.ts';
 
 export default defineCommand({
   args: { name: { is: 'optional', sameAs: 'app', summary: 'app name (default: a generated name)' } },

@@ -1,10 +1,10 @@
 import type { DynoResource } from '../../src/api/dynos/dyno.ts';
 import type { AppPath } from '../../src/api/client.ts';
-import { formatBytes } from '../lib/print/bytes.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { formatMoment } from '../lib/print/time.ts';
 import { urlToOpen } from '../../src/lib/names/app-urls.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 export default defineCommand({
   args: { name: { is: 'optional', sameAs: 'app' } },
@@ -28,7 +28,7 @@ export default defineCommand({
       Maintenance: app.maintenance ? 'on' : 'off',
       Owner: app.owner.email,
       Released: app.released_at === null ? undefined : formatMoment(app.released_at, world.now()),
-      'Slug Size': formatBytes(app.slug_size ?? 0),
+      'Slug Size': formatSize(app.slug_size ?? 0),
       Stack: app.slug_size === null ? app.build_stack.name : app.stack.name,
       'Web URL': app.web_url,
     });

@@ -1,6 +1,5 @@
 import type { BackupResource } from '../../src/api/data/backup.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { formatBytes } from '../lib/print/bytes.ts';
 import { formatMoment } from '../lib/print/time.ts';
 import type { RunningBackupResource } from '../../src/api/data/copy.ts';
 import { backupProgress } from '../lib/data/backups.ts';
@@ -9,6 +8,7 @@ import { FIND_FLAGS, findFiles } from '../lib/data/find-files.ts';
 import { proofLine } from '../lib/data/proof-line.ts';
 import { readOthers } from '../lib/data/other-copies.ts';
 import { SPARED_HINT } from '../../src/ledger/backups/spared-targets.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 export default defineCommand({
   flags: {
@@ -99,7 +99,7 @@ function copyRow(
   now: number,
 ): readonly string[] {
   const made = created_at === null ? '' : formatMoment(created_at, now);
-  return [id, subject, status, bytes === null ? '' : formatBytes(bytes), made, location, kind ?? ''];
+  return [id, subject, status, bytes === null ? '' : formatSize(bytes), made, location, kind ?? ''];
 }
 
 function runningRow(backup: RunningBackupResource, now: number): readonly string[] {

@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { formatMoment } from '../lib/print/time.ts';
-import { formatBytes } from '../lib/print/bytes.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -16,7 +16,7 @@ export default defineCommand({
       tags.map(({ id, digest, size, pushed_at }) => [
         id,
         digest.slice(0, 19),
-        formatBytes(size),
+        formatSize(size),
         formatMoment(pushed_at, context.world.now()),
       ]),
     );

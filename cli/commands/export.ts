@@ -3,9 +3,9 @@ import { exportApp } from '../lib/deploys/export/export-app.ts';
 import { ExportFolder } from '../lib/deploys/export/export-folder.ts';
 import { readApp } from '../lib/deploys/export/read-app.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { formatBytes } from '../lib/print/bytes.ts';
 import { newestReleases } from '../lib/deploys/releases.ts';
 import { localPath } from '../lib/local-name.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -33,7 +33,7 @@ export default defineCommand({
     const [newest] = await newestReleases(api, `/apps/${app.id}`, 1).catch(() => []);
     if (newest?.fallback?.current)
       screen.warn(`${newest.label} failed, so the export has the code and config vars of v${version}`);
-    screen.line(`Exported v${version} of ${app.name}: ${formatBytes(folder.bytes)} in ${path}`);
+    screen.line(`Exported v${version} of ${app.name}: ${formatSize(folder.bytes)} in ${path}`);
     screen.line(`To run it, see ${join(path, 'README.md')}`);
   },
 });

@@ -5,7 +5,6 @@ import { join, resolve } from 'node:path';
 import type { Client } from '../lib/api/client.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { shellQuote } from '../lib/print/quote.ts';
 import { packInstallation, PLAIN_TAR } from '../lib/hosts/service/pack-installation.ts';
 import { UPLOAD } from '../lib/hosts/service/paths.ts';
 import type { Arch } from '../lib/hosts/service/production-modules.ts';
@@ -14,6 +13,7 @@ import { EXAMINE_HOST, parseRemoteHost, type RemoteHost } from '../lib/hosts/ser
 import { parsePort, parseSettings, SETTING_FLAGS, type Settings } from '../lib/hosts/service/settings.ts';
 import { inShell, parseDestination, Ssh } from '../lib/hosts/service/ssh.ts';
 import { mustBeAbleToPack } from '../lib/hosts/must-be-host.ts';
+import { shellQuote } from '../../src/lib/text/shell-quote.ts';
 
 export default defineCommand({
   args: { destination: { is: 'required', summary: 'USER@HOST, or a host from ~/.ssh/config' } },

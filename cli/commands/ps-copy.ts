@@ -3,9 +3,9 @@ import { posix, resolve } from 'node:path';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { defaultDyno, DYNO_FLAG } from '../lib/dynos/run/default-dyno.ts';
-import { formatBytes } from '../lib/print/bytes.ts';
 import { unpackTo } from '../lib/deploys/push/unpack.ts';
 import { localPath } from '../lib/local-name.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 const OUTPUT_HINT = 'Choose another name with --output';
 /** A dyno may send nothing for a while as it packs a large folder. */
@@ -42,7 +42,7 @@ export default defineCommand({
     const copied = await screen.progress(
       `Copying ${screen.paintErr.cyan(args.file)} from ${name} on ${screen.app(app)}`,
       async () => unpackTo(await api.stream(path, { timeoutMs: SILENCE_MS }), target),
-      ({ files, bytes }) => `done, ${files} ${files === 1 ? 'file' : 'files'}, ${formatBytes(bytes)}`,
+      ({ files, bytes }) => `done, ${files} ${files === 1 ? 'file' : 'files'}, ${formatSize(bytes)}`,
     );
     for (const entry of copied.leftOut) screen.warn(`Skipped ${entry}`);
     if (screen.isJson) screen.json({ path: target, ...copied });

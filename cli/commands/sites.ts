@@ -1,9 +1,9 @@
 import type { RolloutResource, SiteRelease } from '../../src/api/sites/rollout.ts';
 import type { SiteResource } from '../../src/api/sites/site.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { formatBytes } from '../lib/print/bytes.ts';
 import { formatAgo } from '../lib/print/time.ts';
 import { usageText } from '../../src/api/sites/site-backups.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 export default defineCommand({
   details:
@@ -43,7 +43,7 @@ export default defineCommand({
             : `${site.hosts.filter(({ alive }) => alive).length}/${site.hosts.length}`,
           site.problems.length === 0 ? '' : String(site.problems.length),
           lastContact(site),
-          formatBytes(site.bytes_this_month),
+          formatSize(site.bytes_this_month),
           ...(hasBackups ? [backupCell(site)] : []),
         ],
         ...site.releases.slice(1).map((release) => ['', '', '', ...releaseCells(release, haltedAt(site))]),

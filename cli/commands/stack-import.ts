@@ -5,6 +5,7 @@ import type { StacksResource } from '../../src/api/hosts/kith-stack.ts';
 import { afterRestarts } from '../lib/deploys/host-runtimes.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 /** Maps Debian and Docker architecture names to Kith's. */
 const ARCHITECTURES: Readonly<Record<string, string>> = {
@@ -32,7 +33,7 @@ export default defineCommand({
     if (arch === undefined)
       throw new CliError(`Unknown architecture "${flags.arch}"`, { hint: 'Use amd64 or arm64' });
     const bytes = await sizeOf(path);
-    const answer = await screen.progress(`Sending ${Math.ceil(bytes / 1024 ** 2)} MB`, () =>
+    const answer = await screen.progress(`Sending ${formatSize(bytes)}`, () =>
       api.upload(`/kith/stacks/${arch}`, { source: () => createReadStream(path), bytes }),
     );
     const found = await afterRestarts(api, screen, JSON.parse(answer) as StacksResource);

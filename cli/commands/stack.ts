@@ -5,6 +5,7 @@ import { formatAgo } from '../lib/print/time.ts';
 import { awaitStacks, printRuntimes } from '../lib/deploys/host-runtimes.ts';
 import { describeAppBehind, describeAppsBehind, describeUpdate } from '../lib/deploys/stack-updates.ts';
 import type { Screen } from '../lib/print/screen.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 export default defineCommand({
   flags: {
@@ -40,7 +41,7 @@ function printStacks(screen: Screen, found: StacksResource): void {
       found.stacks.map(({ name, arch, bytes, updated_at, checked_at, peers, blob }) => [
         name,
         arch,
-        `${Math.ceil(bytes / 1024 ** 2)} MB`,
+        formatSize(bytes),
         formatAgo(Date.now() - Date.parse(updated_at)),
         checked_at === null ? 'never' : formatAgo(Date.now() - Date.parse(checked_at)),
         peers.join(', '),

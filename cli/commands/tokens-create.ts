@@ -3,10 +3,11 @@ import { showAuthorization } from '../lib/hosts/authorizations.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseDuration } from '../../src/lib/text/duration.ts';
-import { describeWideRole, narrowingHint, userWord } from '../../src/api/people/sharing.ts';
+import { describeWideRole, narrowingHint } from '../../src/api/people/sharing.ts';
 import type { NewTokenResource } from '../../src/api/people/token.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import { unchecked } from '../lib/api/unchecked.ts';
+import { shellQuote } from '../../src/lib/text/shell-quote.ts';
 
 export default defineCommand({
   args: { user: { is: 'optional', summary: 'e-mail address of the user that the token acts as' } },
@@ -78,6 +79,6 @@ function showRole(screen: Screen, { user, role }: NewTokenResource, isShort: boo
   if (wide !== null) screen.warn(`${wide}.\n${narrowingHint(user)}`);
   else if (!isShort && !screen.isJson)
     screen.note(
-      `${user} sees only their own and shared apps. To let them see all apps and create apps, run \`kith members:set ${userWord(user)} --role member\``,
+      `${user} sees only their own and shared apps. To let them see all apps and create apps, run \`kith members:set ${shellQuote(user)} --role member\``,
     );
 }

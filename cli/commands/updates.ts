@@ -5,9 +5,9 @@ import { NO_IMAGES, ONE_APP_FLAGS } from '../lib/deploys/images.ts';
 import { ApiError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
-import { formatBytes } from '../lib/print/bytes.ts';
 import { checkUpdates, readUpdates } from '../lib/deploys/updates/points.ts';
 import { versionNews } from '../../src/api/updates/version-news.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 export default defineCommand({
   flags: ONE_APP_FLAGS,
@@ -60,7 +60,7 @@ function printPoints({ screen }: Context, { name, points, job, images }: UpdateI
   else
     screen.table(
       ['Restore point', 'Saved', 'Size', 'Reason'],
-      points.map((point) => [point.id, point.created_at, formatBytes(point.bytes), describePoint(point)]),
+      points.map((point) => [point.id, point.created_at, formatSize(point.bytes), describePoint(point)]),
     );
   for (const { id, obstacle } of points)
     if (obstacle !== null) screen.warn(`Cannot go back to ${id}. ${obstacle}`);

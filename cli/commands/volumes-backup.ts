@@ -1,11 +1,11 @@
 import type { VolumeBackupResource } from '../../src/api/data/volume-backup.ts';
-import { formatBytes } from '../lib/print/bytes.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import type { Client } from '../lib/api/client.ts';
 import { hideFromGit } from '../lib/deploys/hide-from-git.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { COPY_MS, volumesPath, whileTold, type VolumePath } from '../lib/data/volumes.ts';
 import { saveNewBackup } from '../lib/data/backups.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -31,7 +31,7 @@ export default defineCommand({
       return screen.finalStep(
         label,
         (update) => whileTold(api, path, update, () => store(api, path, keeper)),
-        ({ id, bytes, peer }) => `done, ${formatBytes(bytes)} on ${peer.name}: ${id}`,
+        ({ id, bytes, peer }) => `done, ${formatSize(bytes)} on ${peer.name}: ${id}`,
       );
     }
     const output = file ?? (await hideFromGit(context.world, `${args.name}.tar.zst`));

@@ -1,9 +1,9 @@
-import { formatBytes } from '../lib/print/bytes.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatMoment } from '../lib/print/time.ts';
 import { formatMount, formatShare, paintVolumeState, readShares, volumesPath } from '../lib/data/volumes.ts';
 import { liveCopyFacts } from '../lib/data/live-copies.ts';
 import { verificationFacts } from '../lib/data/verification.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -29,7 +29,7 @@ export default defineCommand({
       Settings: volume.warn === false ? 'warn=off' : undefined,
       'Mounted at': formatMount(volume) || undefined,
       'Shared at': shares.join(', ') || undefined,
-      Size: volume.bytes === null ? undefined : formatBytes(volume.bytes),
+      Size: volume.bytes === null ? undefined : formatSize(volume.bytes),
       Created: formatMoment(volume.created_at, world.now()),
     });
   },

@@ -1,6 +1,6 @@
 import { Fragment, type VNode } from 'preact';
 import { jsonOrNull } from '../../src/lib/text/json-or-null.ts';
-import { formatMiB, UNKNOWN } from '../lib/format.ts';
+import { UNKNOWN } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { hostLink } from '../lib/route.ts';
 import { Badge, Section, RelativeTime } from '../parts/basics.tsx';
@@ -10,6 +10,7 @@ import { HealthChecks } from '../running/health-checks.tsx';
 import { hasWeb } from './app-url.ts';
 import type { AppProps } from './props.ts';
 import { LastLines } from '../running/last-lines.tsx';
+import { formatMiB } from '../../src/lib/text/format-size.ts';
 
 export function Dynos({ app }: AppProps): VNode {
   const usage = useResource(`/kith/apps/${app.id}/usage`, { everyMs: 10_000 });

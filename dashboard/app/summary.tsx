@@ -1,7 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import { appsToOpen, stateOfAll } from '../home/group-apps.ts';
-import { formatMiB, UNKNOWN } from '../lib/format.ts';
+import { UNKNOWN } from '../lib/format.ts';
 import { countDynos, isScaledUp, servingDynos } from '../lib/health.ts';
 import { useLists } from '../lib/resource.ts';
 import { appLink, computerLink } from '../lib/route.ts';
@@ -19,6 +19,7 @@ import { Fact } from './fact.tsx';
 import { LastChanges } from './last-changes.tsx';
 import { Pages } from './pages.tsx';
 import { Incidents, Traffic } from './recent-facts.tsx';
+import { formatMiB } from '../../src/lib/text/format-size.ts';
 
 type Parent = { readonly children?: ComponentChildren };
 

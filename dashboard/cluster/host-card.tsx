@@ -2,10 +2,11 @@ import type { ComponentChildren, VNode } from 'preact';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import type { PeerResource } from '../../src/api/hosts/peer.ts';
 import { isJoining } from '../../src/api/hosts/joining.ts';
-import { counted, formatMiB, formatNumber, UNKNOWN } from '../lib/format.ts';
+import { counted, formatNumber, UNKNOWN } from '../lib/format.ts';
 import { plainApp } from '../lib/plain-words.ts';
 import { appLink, hostLink } from '../lib/route.ts';
 import { Badge, toneOf } from '../parts/basics.tsx';
+import { formatMiB } from '../../src/lib/text/format-size.ts';
 
 type Props = {
   readonly peer: PeerResource;

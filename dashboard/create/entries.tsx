@@ -1,12 +1,12 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { sizeInMiB } from '../../src/api/entry-needs.ts';
 import type { CatalogueEntryResource } from '../../src/api/install.ts';
 import { Icon } from '../icons/icon.tsx';
 import { CATEGORIES, categoryOf, programTitle } from '../icons/programs.ts';
 import { Empty, Section } from '../parts/basics.tsx';
 import { Field } from '../parts/fields.tsx';
 import { RecentInstalls } from './recent-installs.tsx';
+import { formatMiB } from '../../src/lib/text/format-size.ts';
 
 const ALL = 'All';
 const NAMES = CATEGORIES.map(({ name }) => name);
@@ -48,7 +48,7 @@ export function Entries({ entries }: { readonly entries: readonly CatalogueEntry
                 <div>
                   <b>{programTitle(name)}</b>
                   <p class="muted">{summary}</p>
-                  <p class="muted">{sizeInMiB(memory_mib)} of memory</p>
+                  <p class="muted">{formatMiB(memory_mib)} of memory</p>
                 </div>
               </a>
             ))}

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { describeNeeds, noHostWarning, sizeInMiB } from '../../src/api/entry-needs.ts';
+import { describeNeeds, noHostWarning } from '../../src/api/entry-needs.ts';
 import type { InstallSource } from '../../src/api/endpoints/installs.ts';
 import type { CatalogueEntryResource } from '../../src/api/install.ts';
 import { useResource } from '../lib/resource.ts';
@@ -12,6 +12,7 @@ import { HostChoice, InstallForm } from './install-form.tsx';
 import { Entries } from './entries.tsx';
 import { programTitle } from '../icons/programs.ts';
 import { Prose } from '../parts/basics.tsx';
+import { formatMiB } from '../../src/lib/text/format-size.ts';
 
 type EntryProps = Pick<PageProps, 'overview'> & { readonly entry: CatalogueEntryResource };
 
@@ -85,7 +86,7 @@ function EntryForm({ entry, overview }: EntryProps): VNode {
               key={name}
               label={question}
               name={`ask-${name}`}
-              hint={`Without it, the program needs ${sizeInMiB(entry.switches[name] ?? 0)} less memory.`}
+              hint={`Without it, the program needs ${formatMiB(entry.switches[name] ?? 0)} less memory.`}
               options={SWITCH_OPTIONS}
               onChange={(value) => setAnswers({ ...answers, [name]: value })}
             />

@@ -1,7 +1,7 @@
 import { api, pathOf } from '../lib/api.ts';
-import { formatMiB } from '../lib/format.ts';
 import { putFile } from '../lib/put-file.ts';
 import { InputError } from '../parts/form.tsx';
+import { formatMiB } from '../../src/lib/text/format-size.ts';
 
 /** The peer has the same limit, but applies it only once that much has arrived. */
 const MIB_MAX = 1_024;

@@ -4,7 +4,7 @@ import type { BackupResource } from '../../src/api/data/backup.ts';
 import type { CopyResource } from '../../src/api/data/copy.ts';
 import type { OtherCopyResource } from '../../src/api/data/other-copy-types.ts';
 import type { AppProps, TabProps } from '../app/props.ts';
-import { formatMoment, formatSize } from '../lib/format.ts';
+import { formatMoment } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { useSteady } from '../lib/steady.ts';
 import { Badge, Prose, Section, RelativeTime } from '../parts/basics.tsx';
@@ -15,6 +15,7 @@ import { BackupActions, OtherActions } from './copy-actions.tsx';
 import { covers } from './schedules.tsx';
 import { appsThenNewest } from '../../src/api/data/copy-order.ts';
 import { copyName, subjectName } from './data-names.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 /** A run that failed has no copy, and a copy that a user made has no run. */
 type Row = CopyResource | BackupResource | OtherCopyResource;

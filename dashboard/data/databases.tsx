@@ -20,7 +20,6 @@ import { Schedule } from './schedule.tsx';
 import { ServerCard } from './servers.tsx';
 import { Statements } from './statements.tsx';
 import { describePostgres } from '../../src/api/addons/describe-postgres.ts';
-import { formatSize } from '../lib/format.ts';
 import { plainAddon } from '../lib/plain-words.ts';
 
 type Props = AppProps & { readonly addon: AddonResource };
@@ -72,7 +71,7 @@ function AddonCard({ app, addon, server }: Props & { readonly server: ServerStat
   const facts = {
     Progress: progress,
     Plan: plan.name.replace(/^kith-\w+:/, ''),
-    ...(database && describePostgres(database, formatSize)),
+    ...(database && describePostgres(database)),
     Statistics: error === null ? undefined : `unknown. ${error.message}`,
     'Config vars': addon.config_vars.join(', ') || undefined,
     'Belongs to': isOwn ? undefined : addon.app.name,

@@ -4,7 +4,6 @@ import { restoreProgress } from '../../src/api/data/folder-words.ts';
 import { stateText } from '../../src/lib/reports/folder-state-text.ts';
 import { filesLink } from '../files/links.ts';
 import { api } from '../lib/api.ts';
-import { formatSize } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { mayAdminister } from '../lib/rights.ts';
 import { RelativeTime, Section } from '../parts/basics.tsx';
@@ -12,6 +11,7 @@ import { DialogButton } from '../parts/dialog.tsx';
 import { Changed, Notice } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
 import { WHILE_COPYING } from './limits.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 /** With `app`, only the folders that it mounts. */
 export function HostFolders({ app }: { readonly app?: string }): VNode | null {
@@ -64,7 +64,7 @@ export function HostFolders({ app }: { readonly app?: string }): VNode | null {
 function RunningRestore({ name }: { readonly name: string }): VNode | null {
   const progress = useResource(`/kith/folders/${name}/restore`, { everyMs: 5_000 }).data;
   if (progress?.running !== true) return null;
-  return <Notice tone="info" message={`Restoring ${name}: ${restoreProgress(progress, formatSize)}`} />;
+  return <Notice tone="info" message={`Restoring ${name}: ${restoreProgress(progress)}`} />;
 }
 
 function Actions({

@@ -5,7 +5,7 @@ import type {
   DataSizeResource,
   SurvivalAnswer,
 } from '../../src/api/inventory/inventory-types.ts';
-import { counted, formatSize } from '../lib/format.ts';
+import { counted } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { RelativeTime, Section } from '../parts/basics.tsx';
 import { List } from '../parts/table.tsx';
@@ -13,6 +13,7 @@ import { Spread } from './spread.tsx';
 import { appLink } from '../lib/route.ts';
 import { dataName } from './data-names.ts';
 import { Verdicts } from './verdicts.tsx';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 type Props = { readonly data: DataResource };
 

@@ -5,7 +5,6 @@ import type { RunningBackupResource } from '../../src/api/data/copy.ts';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import type { AppProps } from '../app/props.ts';
 import { api } from '../lib/api.ts';
-import { formatSize } from '../lib/format.ts';
 import { scheduleWords } from '../lib/schedule-words.ts';
 import { useResource } from '../lib/resource.ts';
 import { mayAdminister } from '../lib/rights.ts';
@@ -88,7 +87,7 @@ function Progress({ run }: { readonly run: RunningBackupResource | undefined }):
   if (run === undefined) return null;
   return (
     <>
-      <Badge state="running" /> {describeBackupProgress(run, formatSize)}
+      <Badge state="running" /> {describeBackupProgress(run)}
     </>
   );
 }

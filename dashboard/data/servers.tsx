@@ -1,9 +1,8 @@
 import type { VNode } from 'preact';
-import { type Wording, describeServer } from '../../src/api/servers/describe-server.ts';
+import { describeServer } from '../../src/api/servers/describe-server.ts';
 import { ENGINE_NAMES, serverKey } from '../../src/api/servers/engines.ts';
 import type { ServerStatus } from '../../src/api/servers/status-types.ts';
 import { api } from '../lib/api.ts';
-import { formatSize } from '../lib/format.ts';
 import { mayAdminister } from '../lib/rights.ts';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Card } from './card.tsx';
@@ -11,10 +10,7 @@ import { AddFollower, Promote } from './promote.tsx';
 import { Recover } from './recover.tsx';
 import { appLink } from '../lib/route.ts';
 
-const WORDING: Wording = {
-  promotion: 'when an admin promotes the follower',
-  size: formatSize,
-};
+const PROMOTION = 'when an admin promotes the follower';
 
 /** A database server that an app uses or runs. */
 export function ServerCard({ status }: { readonly status: ServerStatus }): VNode {
@@ -25,7 +21,7 @@ export function ServerCard({ status }: { readonly status: ServerStatus }): VNode
     <Card
       name={`${title} server${status.extra ? ` ${app.name}` : ''}`}
       state={isUp ? 'up' : 'down'}
-      facts={describeServer(status, WORDING)}
+      facts={describeServer(status, PROMOTION)}
     >
       {mayAdminister() && (
         <>

@@ -10,7 +10,7 @@ import { decodeRaw, encodeRaw, rawOf, splitPath } from '../../src/api/files/raw-
 import { FILE_STATES, searchSummary, sourceText } from '../../src/api/files/search-words.ts';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import { api } from '../lib/api.ts';
-import { formatSize, formatMoment } from '../lib/format.ts';
+import { formatMoment } from '../lib/format.ts';
 import { Time } from '../parts/basics.tsx';
 import { textOf } from '../parts/fields.tsx';
 import { Failure, Notice } from '../parts/notice.tsx';
@@ -19,6 +19,7 @@ import { filesLink } from './links.ts';
 import { mayRestore, RestoreFiles } from './restore-files.tsx';
 import { useOnce } from './use-once.ts';
 import { useSearch } from './use-search.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 type Scope = {
   /** Absent for all apps. */

@@ -5,7 +5,6 @@ import { childPath, decodeRaw, encodeRaw, rawOf, shownOf } from '../../src/api/f
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import { Download } from '../data/download.tsx';
 import { api } from '../lib/api.ts';
-import { formatSize } from '../lib/format.ts';
 import { Time } from '../parts/basics.tsx';
 import { Opener } from '../parts/dialog.tsx';
 import { Loaded } from '../parts/notice.tsx';
@@ -18,6 +17,7 @@ import { mayRestore, RestoreFiles } from './restore-files.tsx';
 import { Upload } from './upload.tsx';
 import { useOnce } from './use-once.ts';
 import { useSearch } from './use-search.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 type Props = Place & { readonly apps: readonly AppOverview[] };
 type Changing = { readonly onChange: (change?: EntryChange) => void };

@@ -4,7 +4,6 @@ import { restoreFailure, restoreProgress, restoreSummary } from '../../src/api/d
 import { shownOf } from '../../src/api/files/raw-path.ts';
 import { WHILE_COPYING } from '../data/limits.ts';
 import { api } from '../lib/api.ts';
-import { formatSize } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { Dialog, type Opened } from '../parts/dialog.tsx';
 import { Checkbox } from '../parts/fields.tsx';
@@ -27,7 +26,7 @@ export function RestoreFolderDialog({ source, path, title, onClose, onRestored }
     if (done.added + done.replaced > 0) onRestored?.();
     const failure = restoreFailure(done);
     const warnings = failure === null ? done.warnings : [failure, ...done.warnings];
-    return <Changed text={restoreSummary(done, formatSize)} warnings={warnings} />;
+    return <Changed text={restoreSummary(done)} warnings={warnings} />;
   }
   return (
     <Dialog
@@ -41,7 +40,7 @@ export function RestoreFolderDialog({ source, path, title, onClose, onRestored }
       }}
     >
       <p>This adds the files that the host folder {source.volume} lacks. It deletes nothing.</p>
-      {progress?.running === true && <p role="status">Restoring: {restoreProgress(progress, formatSize)}</p>}
+      {progress?.running === true && <p role="status">Restoring: {restoreProgress(progress)}</p>}
       {path !== '' && (
         <Checkbox
           label={`Also overwrite ${shownOf(path)}`}

@@ -1,5 +1,6 @@
 import type { AppSeries, Series } from '../../src/api/monitoring/metrics.ts';
-import { counted, formatMiB, formatNumber } from '../lib/format.ts';
+import { counted, formatNumber } from '../lib/format.ts';
+import { formatMiB } from '../../src/lib/text/format-size.ts';
 
 /** A tile's plot, as SVG paths in a box of this size. */
 export type Spark = {

@@ -1,11 +1,12 @@
 import type { VNode } from 'preact';
 import type { SpaceResource } from '../../src/api/hosts/space.ts';
 import { volumeName } from '../data/data-names.ts';
-import { capitalised, formatMiB, formatRelative } from '../lib/format.ts';
+import { capitalised, formatRelative } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { Empty, Section } from '../parts/basics.tsx';
 import { Loaded } from '../parts/notice.tsx';
 import type { HostProps } from './props.ts';
+import { formatMiB } from '../../src/lib/text/format-size.ts';
 
 type Part = Omit<SpaceResource['uses'][number], 'disk'>;
 

@@ -1,8 +1,8 @@
 import type { VNode } from 'preact';
 import { api } from '../lib/api.ts';
-import { formatMiB } from '../lib/format.ts';
 import { DialogButton } from '../parts/dialog.tsx';
 import type { HostProps } from './props.ts';
+import { formatMiB } from '../../src/lib/text/format-size.ts';
 
 export function FreeSpace({ peer }: HostProps): VNode {
   return (

@@ -15,15 +15,6 @@ const TERMINAL_CODES = /\x1b\[[0-9;:?]*[A-Za-z]|\0/g;
 
 export const formatNumber = (value: number): string => NUMBER.format(value);
 
-export function formatMiB(mib: number): string {
-  if (mib > 0 && mib < 1) return `${formatNumber(mib * 1_024)} KiB`;
-  if (mib >= 2 ** 20) return `${formatNumber(mib / 2 ** 20)} TiB`;
-  return mib < 1_024 ? `${formatNumber(mib)} MiB` : `${formatNumber(mib / 1_024)} GiB`;
-}
-
-export const formatSize = (bytes: number): string =>
-  bytes < 1_024 ? `${bytes} B` : formatMiB(bytes / 2 ** 20);
-
 export function formatMs(ms: number): string {
   return ms < 1_000 ? `${formatNumber(ms)} ms` : `${formatNumber(ms / 1_000)} s`;
 }

@@ -1,4 +1,5 @@
-import { formatMiB, formatMs, formatNumber } from './format.ts';
+import { formatMs, formatNumber } from './format.ts';
+import { formatMiB } from '../../src/lib/text/format-size.ts';
 
 export type Unit = {
   readonly format: (value: number) => string;

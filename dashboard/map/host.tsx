@@ -1,10 +1,11 @@
 import type { VNode } from 'preact';
 import type { MapHost, Room } from '../../src/api/monitoring/map-types.ts';
-import { counted, formatMiB } from '../lib/format.ts';
+import { counted } from '../lib/format.ts';
 import { hostLink } from '../lib/route.ts';
 import { Badge } from '../parts/basics.tsx';
 import { formatSpan, type HostBox } from './arrange-map.ts';
 import { Entries, EntryIcon, Fates, Sign } from './entries.tsx';
+import { formatMiB } from '../../src/lib/text/format-size.ts';
 
 const LOW_SHARE = 0.1;
 const ICONS_MAX = 6;

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { DEFAULT_SIZE, DYNO_SIZES } from '../../src/dyno-sizes.ts';
-import { formatMiB } from '../lib/format.ts';
 import { Select } from '../parts/fields.tsx';
+import { formatMiB } from '../../src/lib/text/format-size.ts';
 
 const SIZES = DYNO_SIZES.map(({ name, memoryMiB }) => ({
   value: name,

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import type { SiteResource } from '../../src/api/sites/site.ts';
-import { counted, formatSize, UNKNOWN } from '../lib/format.ts';
+import { counted, UNKNOWN } from '../lib/format.ts';
 import { offeredApps } from '../lib/offered-apps.ts';
 import { useResource } from '../lib/resource.ts';
 import { ProblemLink } from '../manual/problem-link.tsx';
@@ -9,6 +9,7 @@ import { List } from '../parts/table.tsx';
 import type { PageProps } from '../props.ts';
 import { Rollouts } from './rollouts.tsx';
 import { gravityOf } from '../problems/rank-problems.ts';
+import { formatSize } from '../../src/lib/text/format-size.ts';
 
 type Props = { readonly site: SiteResource };
 

@@ -2,8 +2,8 @@
  * Whether a host has the memory and disk space that a catalogue entry states. The figures choose the first host and
  * cause warnings. They limit nothing, and never stop an installation.
  */
-import { largeSize } from '../lib/text/large-size.ts';
 import type { PeerResource } from './hosts/peer.ts';
+import { formatMiB } from '../lib/text/format-size.ts';
 
 export type EntryNeeds = {
   /** For all its services together. */
@@ -31,12 +31,8 @@ const IMAGES_MIB = 1_024;
 
 /** `4 GiB of memory and 2 GiB of free disk space`. */
 export function describeNeeds({ memory_mib, disk_mib }: EntryNeeds): string {
-  const disk = disk_mib === null ? '' : ` and ${sizeInMiB(disk_mib)} of free disk space`;
-  return `${sizeInMiB(memory_mib)} of memory${disk}`;
-}
-
-export function sizeInMiB(mib: number): string {
-  return largeSize(mib * 2 ** 20);
+  const disk = disk_mib === null ? '' : ` and ${formatMiB(disk_mib)} of free disk space`;
+  return `${formatMiB(memory_mib)} of memory${disk}`;
 }
 
 /** The hosts that can take a new program now. */
@@ -59,8 +55,8 @@ export function suitedHosts<Each extends Host>(needs: EntryNeeds, peers: readonl
 /** What a host has too little of, as words that follow "has". Null if it meets the needs. */
 export function shortageOn(needs: EntryNeeds, host: Host): string | null {
   const amounts = [
-    ...(hasMemory(needs, host) ? [] : [`${sizeInMiB(freeMiB(host))} of free memory`]),
-    ...(hasDisk(needs, host) ? [] : [`${sizeInMiB(host.disk?.free_mib ?? 0)} of free disk space`]),
+    ...(hasMemory(needs, host) ? [] : [`${formatMiB(freeMiB(host))} of free memory`]),
+    ...(hasDisk(needs, host) ? [] : [`${formatMiB(host.disk?.free_mib ?? 0)} of free disk space`]),
   ];
   return amounts.length === 0 ? null : `only ${amounts.join(' and ')}`;
 }
@@ -83,7 +79,7 @@ export function noHostWarning(
     `${name} needs ${describeNeeds(needs)}, and ${host} has ${shortage}`,
     ...(hasDisk(needs, best)
       ? []
-      : [`It may refuse to start. Free some space there, with ${sizeInMiB(IMAGES_MIB)} more for its images`]),
+      : [`It may refuse to start. Free some space there, with ${formatMiB(IMAGES_MIB)} more for its images`]),
     ...(hasMemory(needs, best)
       ? []
       : [

@@ -155,7 +155,7 @@ test.each<[Scene, string, string]>([
     'not possible. The follower on "birch" is not in sync',
   ],
 ])('gives one answer on whether the follower is in sync: %j', (scene, Follower, Failover) => {
-  const facts = describeServer(build(scene).server.status, { promotion: '', size: String });
+  const facts = describeServer(build(scene).server.status, '');
   expect(facts).toMatchObject({ Follower, Failover });
 });
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { execFileSync } from 'node:child_process';
-import { joinCommand, shellQuote } from '../../cli/lib/print/quote.ts';
+import { joinCommand } from '../../cli/lib/print/quote.ts';
 import { paintFor, toTerminal } from '../../cli/lib/print/paint.ts';
 import { printError } from '../../cli/lib/print/print-error.ts';
 import { Screen } from '../../cli/lib/print/screen.ts';
@@ -16,6 +16,7 @@ import { parseBase } from '../../cli/lib/api/endpoint.ts';
 import { commandNames } from '../../cli/commands.ts';
 import { wrap } from '../../cli/lib/print/wrap.ts';
 import { fakeWorld } from './run-kith.ts';
+import { shellQuote } from '../../src/lib/text/shell-quote.ts';
 
 test('a table is aligned, with a rule under its headers and no blanks at line ends', () => {
   const lines = renderTable(

@@ -39,12 +39,12 @@ export function isMountedDisk(mounts: readonly Mount[], path: string): boolean {
 function cureOf(fault: FolderFault): string {
   const { code, path, mounts, user } = fault;
   const mount = mountOf(mounts, path);
-  const point = word(mount?.point ?? '/');
+  const point = shellQuote(mount?.point ?? '/');
   if (DENIED.includes(code)) return rightsCure(fault, mount);
   if (code === 'ENOENT' && !isMountedDisk(mounts, path))
-    return `Mount its disk or share on that host. To use the host's own disk instead, run \`sudo install -d -o ${user.name} ${word(path)}\``;
+    return `Mount its disk or share on that host. To use the host's own disk instead, run \`sudo install -d -o ${user.name} ${shellQuote(path)}\``;
   if (code === 'ENOENT')
-    return `Check that the right disk or share is mounted. If so, create the directory on that host: \`sudo mkdir -p ${word(path)}\``;
+    return `Check that the right disk or share is mounted. If so, create the directory on that host: \`sudo mkdir -p ${shellQuote(path)}\``;
   if (code === 'EROFS' && mount?.fileSystem === 'nfs')
     return `Export ${mount.source} with write access on the NAS, and mount it without the option ro`;
   if (code === 'EROFS' && WRITABLE.test(path))
@@ -64,13 +64,13 @@ function rightsCure(
   const isOthersFuse =
     FUSE.test(fileSystem) && !options.includes('allow_other') && !options.includes(`user_id=${user.id}`);
   if (isOthersFuse)
-    return `Only the user who mounted ${word(point)} may enter it. Mount it with the options \`allow_other,${owner}\``;
+    return `Only the user who mounted ${shellQuote(point)} may enter it. Mount it with the options \`allow_other,${owner}\``;
   const isBarredAbove = isBarred && mountOf(mounts, reached) !== mount;
-  const pass = `That user may not enter ${word(reached)}. On that host, run \`sudo setfacl -m u:${user.name}:x ${word(reached)}\``;
+  const pass = `That user may not enter ${shellQuote(reached)}. On that host, run \`sudo setfacl -m u:${user.name}:x ${shellQuote(reached)}\``;
   if (isBarredAbove) return `${pass}, or mount the disk below /mnt`;
   if (fileSystem === 'nfs') {
     const onServer = (here: string): string =>
-      word(
+      shellQuote(
         `${source.replace(/^.*?:\//, '/')}/${here.slice(point.length)}`.replaceAll(/\/+(?=\/|$)/g, '') || '/',
       );
     const create = reached === path || isBarred ? '' : `mkdir -p ${onServer(path)} && `;
@@ -82,13 +82,9 @@ function rightsCure(
   if (SMB.test(fileSystem) && options.includes(owner))
     return `The server refuses it. On the NAS, let the account that mounts ${source} read and write this folder`;
   if (SMB.test(fileSystem) || WITHOUT_OWNERS.test(fileSystem))
-    return `This file system takes its owner from the mount's options. Add \`${owner}\` to those of ${word(point)} in /etc/fstab, and mount it again`;
+    return `This file system takes its owner from the mount's options. Add \`${owner}\` to those of ${shellQuote(point)} in /etc/fstab, and mount it again`;
   if (isBarred) return pass;
   return reached === path
-    ? `Give the directory to that user on that host: \`sudo chown -R ${user.name} ${word(path)}\``
-    : `Create the directory for that user on that host: \`sudo install -d -o ${user.name} ${word(path)}\``;
-}
-
-function word(path: string): string {
-  return /^[\w./-]+$/.test(path) ? path : shellQuote(path);
+    ? `Give the directory to that user on that host: \`sudo chown -R ${user.name} ${shellQuote(path)}\``
+    : `Create the directory for that user on that host: \`sudo install -d -o ${user.name} ${shellQuote(path)}\``;
 }

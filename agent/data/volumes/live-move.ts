@@ -13,6 +13,7 @@ import { BY_KITH } from '../../lib/by-kith.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import type { VolumeWork, VolumeWorkParts } from './volume-work.ts';
 import { verifySource, verifyTarget } from './verify-move.ts';
+import { formatSize } from '../../../src/lib/text/format-size.ts';
 
 /** After a round this short, little is left for the one with stopped dynos. */
 const SHORT_MS = 700;
@@ -70,9 +71,7 @@ export async function moveLive(
     say('copying');
     using _ = setInterval(() => {
       const progress = feed.progress();
-      say(
-        `copying, ${progress ? describeProgress(progress) : `${Math.ceil(feed.sentBytes() / 1024 ** 2)} MB`}`,
-      );
+      say(`copying, ${progress ? describeProgress(progress) : formatSize(feed.sentBytes())}`);
     }, SAY_MS);
     hasInstant = await copyAhead(feed, prepare(), closing);
   }

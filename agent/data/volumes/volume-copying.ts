@@ -16,6 +16,7 @@ import { moveVolume } from './move-volume.ts';
 import { movedTogether } from '../../../src/data/volumes/move-rules.ts';
 import { choiceRecord } from '../../../src/data/volumes/plan-returns.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
+import { formatSize } from '../../../src/lib/text/format-size.ts';
 
 /** Generous because the duration of a copy is unpredictable. */
 export const COPY_MS = 6 * 3_600_000;
@@ -187,7 +188,7 @@ export class VolumeCopying {
       (readBytes) => {
         // Throws to end a cancelled backup.
         this.#backups.get(volume)?.signal.throwIfAborted();
-        this.#work.say(volume, `packing, ${megabytes(readBytes)}`);
+        this.#work.say(volume, `packing, ${formatSize(readBytes)}`);
       },
       pacing,
     );
@@ -216,8 +217,4 @@ export class VolumeCopying {
 
 function newCopy(): string {
   return randomBytes(8).toString('hex');
-}
-
-function megabytes(bytes: number): string {
-  return `${Math.ceil(bytes / 1024 ** 2)} MB`;
 }

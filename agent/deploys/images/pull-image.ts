@@ -18,6 +18,7 @@ import type { PullRequest } from '../../../src/interfaces/images.ts';
 import type { PulledSlug } from '../../../src/ledger/images/running-image.ts';
 import type { RemoteImage } from '../lib/remote-image.ts';
 import { storeImageSlug, type ImageStore } from './store-image.ts';
+import { formatSize } from '../../../src/lib/text/format-size.ts';
 
 /** Bounds what an image can put into the ledger. */
 const [VOLUMES_MAX, PATH_CHARS_MAX] = [16, 250];
@@ -52,7 +53,7 @@ export async function pullImage(store: ImageStore, job: PullJob): Promise<Pulled
   const stated = readVersion(name, config, manifest);
   if (stated.version !== undefined) print(`       Version: ${stated.version}`);
   print(`       Digest: ${digest}`);
-  print(`       linux/${config.architecture}, ${megabytes(sizeOfLayers(manifest))}`);
+  print(`       linux/${config.architecture}, ${formatSize(sizeOfLayers(manifest))}`);
 
   const downloaded = { layers: 0, bytes: 0 };
   async function* openLayer(index: number, until: AbortSignal): AsyncGenerator<Buffer> {
@@ -62,9 +63,9 @@ export async function pullImage(store: ImageStore, job: PullJob): Promise<Pulled
       yield chunk;
     }
     downloaded.layers += 1;
-    print(`       ${shortDigest(layer.digest)}: ${megabytes(layer.size)}`);
+    print(`       ${shortDigest(layer.digest)}: ${formatSize(layer.size)}`);
   }
-  using _ = setInterval(() => print(`       ${megabytes(downloaded.bytes)} so far...`), PROGRESS_MS);
+  using _ = setInterval(() => print(`       ${formatSize(downloaded.bytes)} so far...`), PROGRESS_MS);
   const warn = (text: string): void => print(` !     ${text}`);
   const stored = await storeImageSlug(store, app, { config: bytes, openLayer, warn }, signal);
   print(
@@ -95,8 +96,4 @@ export async function pullImage(store: ImageStore, job: PullJob): Promise<Pulled
       origin,
     },
   };
-}
-
-function megabytes(bytes: number): string {
-  return `${(bytes / 1024 ** 2).toFixed(1)}M`;
 }

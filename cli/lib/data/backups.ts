@@ -16,12 +16,12 @@ import { CliError, UsageError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { readSecret } from '../line/prompt.ts';
 import type { World } from '../line/world.ts';
-import { formatBytes } from '../print/bytes.ts';
 import { COPY_MS, volumesPath, whileRestoring } from './volumes.ts';
 import { writeWhole } from '../write-whole.ts';
 import { orAbsent } from '../api/or-absent.ts';
 import type { UpdateProgress } from '../print/screen.ts';
 import type { Consent } from '../../../src/api/hosts/evidence.ts';
+import { formatSize } from '../../../src/lib/text/format-size.ts';
 
 export type Fields = { readonly type: string } & Readonly<Record<string, string | undefined>>;
 type Session = Pick<Context, 'api' | 'screen' | 'world'>;
@@ -70,7 +70,7 @@ export function backupSchedulePath(id: string): `/kith/backup-schedules/${string
 }
 
 export function backupProgress(backup: RunningBackupResource): string {
-  return describeBackupProgress(backup, formatBytes);
+  return describeBackupProgress(backup);
 }
 
 export function parseAppAndName(flag: string, text: string): { readonly app: string; readonly name: string } {
@@ -116,7 +116,7 @@ export async function fetchBackup(
   const bytes = await screen.progress(
     'Saving the backup',
     save,
-    (size) => `done, ${formatBytes(size)} in ${path}${isPacked ? ', packed as .tar.zst' : ''}`,
+    (size) => `done, ${formatSize(size)} in ${path}${isPacked ? ', packed as .tar.zst' : ''}`,
   );
   await warnIfInCheckout({ screen, world }, path);
   return { path, bytes };
@@ -134,7 +134,7 @@ export async function saveNewBackup(
   const bytes = await screen.progress(
     label,
     async (update) => writeWhole(path, await request(update)),
-    (written) => `done, ${formatBytes(written)} in ${path}`,
+    (written) => `done, ${formatSize(written)} in ${path}`,
   );
   await warnIfInCheckout({ screen, world }, path);
   if (screen.isJson) screen.json({ path, bytes });

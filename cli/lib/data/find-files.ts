@@ -7,11 +7,11 @@ import { decodeRaw, encodeRaw, isUtf8, rawOf } from '../../../src/api/files/raw-
 import { FILE_STATES, searchSummary, sourceText } from '../../../src/api/files/search-words.ts';
 import { UsageError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
-import { formatBytes } from '../print/bytes.ts';
 import { toTerminal } from '../print/paint.ts';
-import { shellQuote } from '../print/quote.ts';
 import type { Screen } from '../print/screen.ts';
 import { formatDate } from '../print/time.ts';
+import { formatSize } from '../../../src/lib/text/format-size.ts';
+import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
 
 type Asked = { readonly find?: string | undefined; readonly seconds?: string | undefined };
 
@@ -51,7 +51,7 @@ export async function findFiles(
 
 function printFile(screen: Screen, file: FoundFileResource): void {
   const { name, type, state, bytes, modified_at: at, source } = file;
-  const size = bytes === null ? type : formatBytes(bytes);
+  const size = bytes === null ? type : formatSize(bytes);
   screen.line(`${name}${type === 'folder' ? '/' : ''} (${FILE_STATES[state]})`);
   screen.line(`  ${size}${at === null ? '' : `, changed ${localTime(at)}`}`);
   screen.line(`  In ${sourceText(source, localTime)}`);

@@ -6,7 +6,6 @@ import type { Context } from '../line/context.ts';
 import type { Screen } from '../print/screen.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
 import { confirm } from '../line/confirm.ts';
-import { formatBytes } from '../print/bytes.ts';
 import { formatDate } from '../print/time.ts';
 import { COPY_MS } from './volumes.ts';
 
@@ -37,7 +36,7 @@ export async function printRunningRestores(
     const progress = await api
       .get(`/kith/folders/${encodeURIComponent(name)}/restore`, { timeoutMs: PROGRESS_MS })
       .catch(() => null);
-    return progress?.running === true ? `Restoring ${name}: ${restoreProgress(progress, formatBytes)}` : null;
+    return progress?.running === true ? `Restoring ${name}: ${restoreProgress(progress)}` : null;
   };
   for (const line of await Promise.all(folders.filter(({ last_backup: last }) => last != null).map(lineOf)))
     if (line !== null) screen.note(line);
@@ -94,7 +93,7 @@ export async function restoreFolder(
       const over = { isOver: false };
       const show = async (): Promise<void> => {
         const progress = await api.get(url, { timeoutMs: PROGRESS_MS });
-        if (progress.running && !over.isOver) update(restoreProgress(progress, formatBytes));
+        if (progress.running && !over.isOver) update(restoreProgress(progress));
       };
       // The restore itself reports a host that does not answer.
       using _ = setInterval(() => void show().catch(() => undefined), PROGRESS_MS);
@@ -106,7 +105,7 @@ export async function restoreFolder(
   );
   for (const warning of done.warnings) screen.warn(warning);
   if (screen.isJson) screen.json(done);
-  else screen.line(restoreSummary(done, formatBytes));
+  else screen.line(restoreSummary(done));
   const failure = restoreFailure(done);
   if (failure !== null)
     throw new CliError(failure, {

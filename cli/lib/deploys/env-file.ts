@@ -3,8 +3,8 @@ import { storedName } from '../../../src/lib/settings/dotted-names.ts';
 import { isGarbled } from '../../../src/lib/text/is-garbled.ts';
 import { NAME_HINT, type ConfigVars } from './config-vars.ts';
 import { UsageError } from '../line/cli-error.ts';
-import { shellQuote } from '../print/quote.ts';
 import { overridden, type Pair } from '../../../src/lib/text/overridden.ts';
+import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
 
 /** Matches `KEY=`, with an optional `export` prefix. */
 const START = /^[ \t]*(?:export[ \t]+)?([^\s=#](?:[^=\n]*[^=\n \t])?)[ \t]*=[ \t]*/;

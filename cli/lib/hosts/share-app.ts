@@ -6,7 +6,7 @@ import {
   describeWideRole,
   narrowingHint,
   outwardAddress,
-  userWord,
+  shellQuote,
   type FirstLinkResource,
 } from '../../../src/api/people/sharing.ts';
 import { bareHost } from '../../../src/lib/outside/ip-address.ts';
@@ -20,6 +20,7 @@ import type { Context } from '../line/context.ts';
 import { secureLink, warningLines } from '../network/secure-link.ts';
 import { formatMoment } from '../print/time.ts';
 import { namesOf } from './access.ts';
+import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
 
 type Wish = {
   readonly user: string;
@@ -45,7 +46,7 @@ export async function shareApp(context: Context, wish: Wish): Promise<void> {
     (added) => `done, ${namesOf(added.row)}`,
   );
   const user = row.user.email;
-  const again = `\`kith access:add ${userWord(user)} --link --app ${await context.app()}\``;
+  const again = `\`kith access:add ${shellQuote(user)} --link --app ${await context.app()}\``;
   const wide = describeWideRole(user, row.role);
   let link: Link | null = null;
   if (wide !== null) {

@@ -8,12 +8,12 @@ import {
   savedEntrances,
 } from '../api/known-clusters.ts';
 import { type KithRemote, kithRemotes, remoteApp } from '../deploys/push/git.ts';
-import { shellQuote } from '../print/quote.ts';
 import { UsageError } from './cli-error.ts';
 import type { Command, CommandContext } from './command.ts';
 import { type Context, REMOTE_DEFAULT } from './context.ts';
 import { flagsOf } from './parse-args.ts';
 import { APP_FLAGS } from './specs.ts';
+import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
 
 /** Their `--app` names an app or a remote that is yet to come. */
 const CREATING = new Set(['apps:create', 'apps:setup', 'git:clone', 'git:remote', 'providers:run']);

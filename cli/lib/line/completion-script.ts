@@ -1,5 +1,6 @@
 import { readScript } from '../../../outside/read-script.ts';
 import type { CommandList } from './command-list.ts';
+import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
 
 export type Shell = 'bash' | 'zsh' | 'fish';
 
@@ -26,11 +27,7 @@ function zsh({ names, summaryOf }: CommandList): string {
 
 function fish({ names, summaryOf }: CommandList): string {
   const rows = names().map(
-    (name) => `complete -c kith -n __fish_use_subcommand -f -a '${name}' -d '${quoted(summaryOf(name))}'`,
+    (name) => `complete -c kith -n __fish_use_subcommand -f -a '${name}' -d ${shellQuote(summaryOf(name))}`,
   );
   return `${rows.join('\n')}\ncomplete -c kith -l app -s a -x\ncomplete -c kith -l json\ncomplete -c kith -l help -s h\n`;
-}
-
-function quoted(text: string): string {
-  return text.replaceAll("'", "'\\''");
 }

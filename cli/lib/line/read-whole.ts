@@ -1,7 +1,7 @@
 import { closeSync, constants, openSync, readSync, statSync } from 'node:fs';
-import { formatBytes } from '../print/bytes.ts';
 import { CliError } from './cli-error.ts';
 import { fileError } from './file-error.ts';
+import { formatSize } from '../../../src/lib/text/format-size.ts';
 
 /** For text that the CLI holds in memory. A bundle of all public CAs, the largest usual case, has about 250 KB. */
 export const WHOLE_BYTES_MAX = 4 * 1024 ** 2;
@@ -30,7 +30,7 @@ export function readWhole(path: string, bytesMax = WHOLE_BYTES_MAX, waitMs = WRI
 
 /** @param what `stdin`, or `the file "…"` */
 export function tooLarge(what: string, bytesMax: number): CliError {
-  return new CliError(`Cannot use ${what}: it is larger than ${formatBytes(bytesMax)}, which is the limit`, {
+  return new CliError(`Cannot use ${what}: it is larger than ${formatSize(bytesMax)}, which is the limit`, {
     hint: 'Check that this is the right input. Large data belongs on a volume or in the image',
   });
 }

@@ -3,7 +3,7 @@ import type { PeerResource } from '../../../src/api/hosts/peer.ts';
 import { isPublicAddress } from '../../../src/lib/outside/address-kind.ts';
 import { parsePlace } from '../../../src/place.ts';
 import type { World } from '../line/world.ts';
-import { shellQuote } from '../print/quote.ts';
+import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
 
 /** The way to a dashboard that answers only its own host. */
 export type Tunnel = {

@@ -1,3 +1,5 @@
+import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
+
 const CALL = /^[A-Za-z_][\w.:]*\(/;
 /** After such a word, a shell may accept a parenthesis. */
 const SHELL_SYNTAX = /[^\w ./:=,@%+-]|^(?:case|coproc|for|function|if|time|until|while)$/;
@@ -29,11 +31,6 @@ export function joinCommand(words: readonly string[]): string {
 function hasScript(args: readonly string[]): boolean {
   const end = args.findIndex((word, at) => !/^[-+]/.test(word) && !VALUED_OPTION.test(args[at - 1] ?? ''));
   return args.slice(0, Math.max(end, 0)).some((word) => /^-[A-Za-z]*c[A-Za-z]*$/.test(word));
-}
-
-/** Quotes any text as a single POSIX shell word. */
-export function shellQuote(text: string): string {
-  return /^[A-Za-z0-9_@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
 /** The line that sets a variable in the user's shell. On Windows that is PowerShell, unless Git Bash has set MSYSTEM. */

@@ -1,6 +1,6 @@
-import { shellQuote } from '../../../cli/lib/print/quote.ts';
 import type { Kith } from '../../../test/hosts/upgrades/furnish.ts';
 import type { LabHost } from '../lab-host.ts';
+import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
 
 export type HostApi = { readonly kith: Kith; readonly call: <T>(path: string) => Promise<T> };
 

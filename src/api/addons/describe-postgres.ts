@@ -1,16 +1,20 @@
 import { preciseDuration } from '../../lib/text/duration.ts';
 import type { BlockerResource, OutlierResource, PostgresResource } from './postgres.ts';
+import { formatSize } from '../../lib/text/format-size.ts';
 
 const PIDS_MAX = 5;
 
 /** The facts that `pg:info` and the dashboard share. */
-export function describePostgres(
-  { version, bytes, connections, connection_limit: limit, logs_to_app }: PostgresResource,
-  size: (bytes: number) => string,
-): Readonly<Record<string, string | undefined>> {
+export function describePostgres({
+  version,
+  bytes,
+  connections,
+  connection_limit: limit,
+  logs_to_app,
+}: PostgresResource): Readonly<Record<string, string | undefined>> {
   return {
     Version: `PostgreSQL ${version}`,
-    Size: bytes === null ? 'unknown' : size(bytes),
+    Size: bytes === null ? 'unknown' : formatSize(bytes),
     Connections: limit === null ? String(connections) : `${connections} of ${limit}`,
     Log: logs_to_app
       ? undefined

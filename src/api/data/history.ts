@@ -2,6 +2,7 @@ import { DAY_MS } from '../../durations.ts';
 import { DEFAULT_HISTORY } from '../../ledger/wal-history/history-types.ts';
 import { changedSetting } from '../../lib/changed-setting.ts';
 import { formatTime } from '../../lib/text/zoned-time.ts';
+import { formatSize } from '../../lib/text/format-size.ts';
 
 const MIB = 1024 ** 2;
 
@@ -51,7 +52,7 @@ export function historyLoss(
     change.budget_mb === null ? history.default_budget_bytes : change.budget_mb && change.budget_mb * MIB;
   const begins = `It now begins at ${formatTime(Date.parse(oldest.from), 'UTC')}`;
   if (budgetBytes !== undefined && budgetBytes < Math.min(history.bytes, history.budget_bytes))
-    return `This deletes the oldest ${Math.ceil((history.bytes - budgetBytes) / MIB)} MB or more of the rollback history. ${begins}`;
+    return `This deletes the oldest ${formatSize(history.bytes - budgetBytes)} or more of the rollback history. ${begins}`;
   return days < history.days && Date.parse(oldest.from) < since
     ? `This deletes the rollback history from before ${formatTime(since, 'UTC')}. ${begins}`
     : null;

@@ -1,7 +1,7 @@
 import type { Policy } from '../../ledger/protection/protection-types.ts';
 import { WAIT_MS } from '../../data/live-copies/failover-wait.ts';
 import { formatDuration } from '../../lib/text/duration.ts';
-import { largeSize } from '../../lib/text/large-size.ts';
+import { formatMiB } from '../../lib/text/format-size.ts';
 
 export const FAILOVER_COST =
   'With automatic failover, a takeover loses the last seconds of writes, and an app with a volume stops if its host is cut off for most of the wait';
@@ -84,8 +84,7 @@ export function describePolicy(policy: PolicyResource): Readonly<Record<string, 
     Backups: policy.backups ? `${time} (${zone}), keeping ${keep}` : 'off',
     ...(policy.backups &&
       policy.outside && { 'Outside backups': 'to targets that you chose for other data' }),
-    'Test restores':
-      days === 0 ? 'off' : `every ${every}, within ${largeSize(policy.test_budget_mib * 1024 ** 2)}`,
+    'Test restores': days === 0 ? 'off' : `every ${every}, within ${formatMiB(policy.test_budget_mib)}`,
     ...(policy.sites !== undefined && { 'Backups of sites': policy.sites ? sitesText(policy) : 'off' }),
   };
 }
@@ -95,6 +94,6 @@ function sitesText({
   sites_quota_mib: quota = 0,
   sites_budget_mib: budget,
 }: PolicyResource): string {
-  const traffic = budget == null ? '' : ` and ${largeSize(budget * 1024 ** 2)} of traffic a month`;
-  return `at "${cron}", each within ${largeSize(quota * 1024 ** 2)} of disk${traffic}`;
+  const traffic = budget == null ? '' : ` and ${formatMiB(budget)} of traffic a month`;
+  return `at "${cron}", each within ${formatMiB(quota)} of disk${traffic}`;
 }

@@ -1,6 +1,6 @@
-import { largeSize } from '../../lib/text/large-size.ts';
 import { withTimeLeft } from '../../lib/text/time-left.ts';
 import type { AppRef } from '../app.ts';
+import { formatSize } from '../../lib/text/format-size.ts';
 
 /** A volume whose files a host is fetching from a backup. */
 export type RunningRestoreResource = {
@@ -19,7 +19,7 @@ export function describeFetched(
   totalBytes: number | null,
   seconds: number | null,
 ): string {
-  return `${largeSize(doneBytes)}${totalBytes === null ? '' : ` of ${largeSize(totalBytes)}`}${withTimeLeft(seconds)}`;
+  return `${formatSize(doneBytes)}${totalBytes === null ? '' : ` of ${formatSize(totalBytes)}`}${withTimeLeft(seconds)}`;
 }
 
 export function describeRestoreProgress(restore: RunningRestoreResource): string {

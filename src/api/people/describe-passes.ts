@@ -1,5 +1,6 @@
 import type { AccessChange, PassResource } from './pass.ts';
 import type { IssuerResource } from './issuer.ts';
+import { shellQuote } from '../../lib/text/shell-quote.ts';
 
 /** A host or user, as `kith tokens` and the API select it. */
 export type Origin = { readonly kind: 'peer' | 'user'; readonly name: string };
@@ -42,7 +43,7 @@ export function hostTokenHint(id: string): string {
 }
 
 export function issuedHint({ kind, name }: Origin): string {
-  const word = /^[\w@.+-]+$/.test(name) ? name : `'${name.replaceAll("'", `'\\''`)}'`;
+  const word = shellQuote(name);
   return kind === 'peer'
     ? `See \`kith tokens --peer ${word}\`. If you no longer trust that access, revoke it with \`kith tokens:revoke --peer ${word}\``
     : `See \`kith tokens --issued-by ${word}\`. If you no longer trust that access, revoke it with \`kith tokens:revoke --issued-by ${word}\``;

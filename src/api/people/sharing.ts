@@ -22,11 +22,6 @@ export const OUTSIDE_HOME =
 export const ONLY_LOOPBACK =
   'This host has only a loopback address, so the link works only on the host itself';
 
-/** A user's name as one word of a command. */
-export function userWord(user: string): string {
-  return /^[\w@.+-]+$/.test(user) ? user : shellQuote(user);
-}
-
 /** Null if the role shows only the apps that the user owns or was added to. */
 export function describeWideRole(user: string, role: string): string | null {
   const rights = BEYOND_ONE_APP[role];
@@ -34,7 +29,7 @@ export function describeWideRole(user: string, role: string): string | null {
 }
 
 export function narrowingHint(user: string): string {
-  return `To limit them to their own and shared apps, an admin runs \`kith members:set ${userWord(user)} --role collaborator\``;
+  return `To limit them to their own and shared apps, an admin runs \`kith members:set ${shellQuote(user)} --role collaborator\``;
 }
 
 export function describeOtherApps(user: string, { other_apps: apps }: FirstLinkResource): string | null {

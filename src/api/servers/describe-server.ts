@@ -1,8 +1,6 @@
 import { planSwitch } from './plan-switch.ts';
 import type { CopyStatus, FollowerStatus, ServerStatus } from './status-types.ts';
-
-/** What the CLI and the dashboard say differently. `promotion` says how a manual failover happens. */
-export type Wording = { readonly promotion: string; readonly size: (bytes: number) => string };
+import { formatSize } from '../../lib/text/format-size.ts';
 
 const STATES: Readonly<Record<CopyStatus['state'], string>> = {
   unknown: 'not ready',
@@ -15,9 +13,10 @@ const STATES: Readonly<Record<CopyStatus['state'], string>> = {
   unreachable: 'not reachable',
 };
 
+/** @param promotion how the user makes the follower take over */
 export function describeServer(
   status: ServerStatus,
-  { promotion, size }: Wording,
+  promotion: string,
 ): Readonly<Record<string, string | undefined>> {
   const { primary, follower, former, witness, reason } = status;
   const failover = {
@@ -29,7 +28,7 @@ export function describeServer(
     Status: status.accepts_writes ? 'accepts writes' : `down. ${status.why_down}`,
     Home: status.home?.name,
     Primary: describeCopy(primary, STATES[primary.state]),
-    Follower: follower === null ? 'none' : describeFollower(follower, size),
+    Follower: follower === null ? 'none' : describeFollower(follower),
     'Former follower': former && `${former.peer.name} (kept until the new one is complete)`,
     Witness: witness === null ? undefined : `${witness.peer.name}${witness.alive ? '' : ' (not reachable)'}`,
     Failover: status.accepts_writes ? failover[status.survives] : undefined,
@@ -41,10 +40,10 @@ export function isInSyncNow({ in_sync, state, doubt }: FollowerStatus): boolean 
   return in_sync && state === 'streaming' && doubt === undefined;
 }
 
-export function describeFollower(follower: FollowerStatus, size: Wording['size']): string {
+export function describeFollower(follower: FollowerStatus): string {
   const { state, lag_bytes: lag } = follower;
   const doing = isInSyncNow(follower) ? 'in sync' : STATES[state];
-  return describeCopy(follower, lag === null || lag === 0 ? doing : `${doing}, ${size(lag)} behind`);
+  return describeCopy(follower, lag === null || lag === 0 ? doing : `${doing}, ${formatSize(lag)} behind`);
 }
 
 function describeCopy({ peer, problem }: CopyStatus, doing: string): string {

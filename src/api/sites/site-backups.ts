@@ -1,5 +1,5 @@
 import type { BackupUsage, UsageReport } from '../../data/backup-sites/usage-types.ts';
-import { largeSize } from '../../lib/text/large-size.ts';
+import { formatSize } from '../../lib/text/format-size.ts';
 
 export type SiteUsage = {
   /** Includes `deleted_bytes`. */
@@ -28,6 +28,6 @@ export function usageResource({ usedBytes, deletedBytes, quotaBytes, roomBytes }
 }
 
 export function usageText({ used_bytes, deleted_bytes, quota_bytes, room_bytes }: SiteUsage): string {
-  const deleted = deleted_bytes < 1024 ** 2 ? '' : ` (${largeSize(deleted_bytes)} by deleted backups)`;
-  return `${largeSize(used_bytes)} of ${largeSize(quota_bytes)} used${deleted}, room for about ${largeSize(room_bytes)}`;
+  const deleted = deleted_bytes < 1024 ** 2 ? '' : ` (${formatSize(deleted_bytes)} by deleted backups)`;
+  return `${formatSize(used_bytes)} of ${formatSize(quota_bytes)} used${deleted}, room for about ${formatSize(room_bytes)}`;
 }

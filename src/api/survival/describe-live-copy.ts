@@ -1,8 +1,8 @@
 import { formatDuration } from '../../lib/text/duration.ts';
-import { largeSize } from '../../lib/text/large-size.ts';
 import { withTimeLeft } from '../../lib/text/time-left.ts';
 import type { LiveCopyResource, VerificationResource } from './live-copy-types.ts';
 import type { DamagedFile, JobProgress } from '../../lib/reports/mirror.ts';
+import { formatSize } from '../../lib/text/format-size.ts';
 
 /** `on attic, 10s old` */
 export function describeLiveCopy({
@@ -18,15 +18,15 @@ export function describeLiveCopy({
   if (state === 'unreachable') return `on ${peer.name}, unreachable`;
   if (age === null && total !== undefined && copied !== undefined)
     return `copying to ${peer.name}, ${describeProgress({ doneBytes: copied, totalBytes: total, secondsLeft })}`;
-  const progress = sent === null ? '' : `, ${Math.round(sent / 1_024 ** 2)} MB sent`;
-  const whole = total === undefined ? '' : `, ${Math.round(total / 1_024 ** 2)} MB in all`;
+  const progress = sent === null ? '' : `, ${formatSize(sent)} sent`;
+  const whole = total === undefined ? '' : `, ${formatSize(total)} in all`;
   if (age === null) return `copying to ${peer.name}${progress}${whole}`;
   return `on ${peer.name}, ${formatDuration(age * 1_000)} old${progress}`;
 }
 
 /** `410 GiB of 1.5 TiB, about 3h 20m left` */
 export function describeProgress({ doneBytes, totalBytes, secondsLeft }: JobProgress): string {
-  return `${largeSize(doneBytes)} of ${largeSize(totalBytes)}${withTimeLeft(secondsLeft)}`;
+  return `${formatSize(doneBytes)} of ${formatSize(totalBytes)}${withTimeLeft(secondsLeft)}`;
 }
 
 /** Null unless the comparison has figures. */

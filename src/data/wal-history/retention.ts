@@ -4,6 +4,7 @@ import { mergePeriods } from './periods.ts';
 import type { Catalogue, Ending, Period, Span, WalHead } from './span-types.ts';
 import { driftMs, SKEW_MS_MIN } from '../../clock-skew.ts';
 import { DAY_MS } from '../../durations.ts';
+import { formatSize } from '../../lib/text/format-size.ts';
 
 export type Limits = {
   readonly days: number;
@@ -100,5 +101,5 @@ export function shortcoming(
     return `It has a gap, because ${fault}. It continues from a new base backup`;
   const isTight = storedBytes(spans) > budgetBytes / 4 && cutAt !== null && cutAt > now - days * DAY_MS;
   if (!isTight && Math.max(storedBytes(spans), 2 * (last?.storedBaseBytes ?? 0)) <= budgetBytes) return null;
-  return `Its budget of ${budgetBytes / MIB} MB is too small for ${days === 1 ? 'a day' : `${days} days`}`;
+  return `Its budget of ${formatSize(budgetBytes)} is too small for ${days === 1 ? 'a day' : `${days} days`}`;
 }

@@ -10,9 +10,9 @@ import { tiedUsers } from '../../data/live-copies/mirror-hosts.ts';
 import { changedPolicy } from '../../data/protection/changed-policy.ts';
 import { planProtection } from '../../data/protection/plan-protection.ts';
 import { type Finding, liveHost } from '../../data/protection/sight.ts';
-import { largeSize } from '../../lib/text/large-size.ts';
 import { naming } from './step-notes.ts';
 import type { Difference, StepSight, UpgradeStep } from './step-types.ts';
+import { formatSize } from '../../lib/text/format-size.ts';
 
 export const POLICY_STEPS = {
   protection: {
@@ -143,5 +143,5 @@ function amount({ volumeBytes }: StepSight, volumes: readonly OwnedVolume[]): st
   const ids = [...new Set(volumes.map(({ volume }) => volume.id))];
   const sizes = ids.flatMap((id) => volumeBytes?.get(id) ?? []);
   if (sizes.length < ids.length) return 'the data';
-  return largeSize(sizes.reduce((sum, bytes) => sum + bytes, 0));
+  return formatSize(sizes.reduce((sum, bytes) => sum + bytes, 0));
 }

@@ -1,8 +1,8 @@
-import { largeSize } from '../../lib/text/large-size.ts';
 import type { View } from '../view.ts';
 import { proofKey } from './fold-proofs.ts';
 import type { FileAmount, OpenedDatabase, Proof, ProofStanding } from './proof-types.ts';
 import type { BackupSchedule, BackupSubject } from './backup-types.ts';
+import { formatSize } from '../../lib/text/format-size.ts';
 
 const ENGINE_NAMES = { postgresql: 'PostgreSQL', mysql: 'MariaDB/MySQL', redis: 'Redis', sqlite: 'SQLite' };
 
@@ -41,7 +41,7 @@ export function proofText({ subject, error, restored, sampledFrom, databases, un
       ? `Restored everything: ${amountText(restored)}`
       : `Restored ${amountText(restored)} out of ${amountText(sampledFrom)}, to stay within the disk budget`;
   return [
-    subject.type === 'database' ? `Read the whole dump (${sizeText(restored.bytes)})` : files,
+    subject.type === 'database' ? `Read the whole dump (${formatSize(restored.bytes)})` : files,
     ...(databases.length === 0 ? ['Found no database that Kith can open'] : databases.map(databaseText)),
     ...(unopened > 0 ? [`Further databases that were not opened: ${unopened}`] : []),
   ].join('. ');
@@ -54,9 +54,5 @@ export function databaseText({ engine, path, outcome, detail }: OpenedDatabase):
 }
 
 function amountText({ files, bytes }: FileAmount): string {
-  return `${files} ${files === 1 ? 'file' : 'files'} (${sizeText(bytes)})`;
-}
-
-function sizeText(bytes: number): string {
-  return bytes < 1024 ** 2 ? `${Math.ceil(bytes / 1024)} KiB` : largeSize(bytes);
+  return `${files} ${files === 1 ? 'file' : 'files'} (${formatSize(bytes)})`;
 }

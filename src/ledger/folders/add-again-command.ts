@@ -7,5 +7,5 @@ export function addAgainCommand({ folders, members }: View, name: string): strin
   const places = [...(folders.get(name) ?? [])];
   const path = places[0]?.[1].path;
   if (path === undefined || places.some(([host]) => members.get(host)?.state !== 'removed')) return null;
-  return `kith folders:add ${name} ${/^[\w./-]+$/.test(path) ? path : shellQuote(visibleText(path))}`;
+  return `kith folders:add ${name} ${shellQuote(visibleText(path))}`;
 }

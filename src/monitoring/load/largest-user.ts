@@ -1,5 +1,5 @@
-import { largeSize } from '../../lib/text/large-size.ts';
 import type { Resource } from './shortage.ts';
+import { formatSize } from '../../lib/text/format-size.ts';
 
 /** `cpu` is in seconds, and the others in bytes. `cpu` and `disk` are totals, and include children that have ended. */
 export type ProcessUse = Readonly<Record<Resource, number>> & {
@@ -43,7 +43,7 @@ export function largestUser(
   const [largest] = [...sums.values()].sort((a, b) => b.amount - a.amount);
   if (largest === undefined || !(largest.amount >= AMOUNT_MIN[resource])) return null;
   const { owner, amount } = largest;
-  const size = largeSize(amount);
+  const size = formatSize(amount);
   return {
     ...owner,
     amount: { cpu: `${amount.toFixed(1)} cores`, memory: size, disk: `${size}/s` }[resource],

@@ -25,6 +25,7 @@ import { lateVolumes } from '../../../../src/data/backups/restore-order.ts';
 import type { Awaited } from '../../../../src/ledger/volumes/recovery-types.ts';
 import { measureSnapshot } from '../restic/continue-restore.ts';
 import { locateSnapshot, withRestic } from '../restic/restic.ts';
+import { formatSize } from '../../../../src/lib/text/format-size.ts';
 
 /** Receives what the restore is doing, for the user. */
 export type OnStep = (step: string) => void;
@@ -178,5 +179,5 @@ async function historyIn(
 }
 
 export function withSize(step: string, bytes: number): string {
-  return `${step}, ${Math.ceil(bytes / 1024 ** 2)} MB`;
+  return `${step}, ${formatSize(bytes)}`;
 }

@@ -19,7 +19,6 @@ import type { FolderSnapshot } from '../../../../src/ledger/backups/backup-types
 import { fileOfSnapshot } from '../../../../src/ledger/backups/snapshots.ts';
 import type { InnerMount } from '../../../../src/ledger/folders/folder-types.ts';
 import { isWithin } from '../../../../src/lib/limits/mount-paths.ts';
-import { largeSize } from '../../../../src/lib/text/large-size.ts';
 import { visibleText } from '../../../../src/lib/text/visible-text.ts';
 import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
 import { helperCalls } from '../folder-helper/helper-calls.ts';
@@ -34,6 +33,7 @@ import type { BackupJob } from '../running-backups.ts';
 import type { FolderReading, ReadOrder } from './folder-service.ts';
 import { type ReachedFolder, reachFolder, whileMounted } from './reach-folder.ts';
 import { seeMounts } from './see-mounts.ts';
+import { formatSize } from '../../../../src/lib/text/format-size.ts';
 
 /**
  * These number their files anew at each mount, and restic would then read all of them. Its flag against that also ignores
@@ -149,7 +149,7 @@ async function read(
     ...(isShrunk && { isShrunk }),
   };
   const shrinking = isShrunk
-    ? [loss(`has shrunk from ${largeSize(expectedBytes)} to ${largeSize(bytes)}`)]
+    ? [loss(`has shrunk from ${formatSize(expectedBytes)} to ${formatSize(bytes)}`)]
     : [];
   const torn = (restic.unsettled?.paths ?? [])
     .slice(0, 1)

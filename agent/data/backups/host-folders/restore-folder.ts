@@ -32,7 +32,6 @@ import type { FolderRestore, RestoredFiles } from '../../../../src/interfaces/fo
 import type { FolderBackup } from '../../../../src/ledger/backups/folder-backups.ts';
 import type { InnerMount } from '../../../../src/ledger/folders/folder-types.ts';
 import { isWithin } from '../../../../src/lib/limits/mount-paths.ts';
-import { largeSize } from '../../../../src/lib/text/large-size.ts';
 import { visibleText } from '../../../../src/lib/text/visible-text.ts';
 import { freeBytesOf, UNPACK_RESERVE_MIB } from '../../../lib/files/keep-room.ts';
 import { mayChangeOwners } from '../../../lib/processes/capabilities.ts';
@@ -52,6 +51,7 @@ import {
   whileMounted,
 } from './reach-folder.ts';
 import { mustKeepMounts, seeMounts } from './see-mounts.ts';
+import { formatSize } from '../../../../src/lib/text/format-size.ts';
 
 /** Each batch starts restic, which loads the repository's index. A slow share still takes one within the helper's hour. */
 const BATCH_BYTES_MAX = 8 * 1024 ** 3;
@@ -210,7 +210,7 @@ async function measure(job: Job, plan: Plan): Promise<number> {
   const where = disk === '' ? 'its disk' : `the disk at "${visibleText(disk)}"`;
   throw new PlatformError(
     'disk_full',
-    `The folder "${folder.name}" on "${parts.name}" lacks ${largeSize(neededBytes)} of files, but ${where} has room for ${largeSize(freeBytes)}`,
+    `The folder "${folder.name}" on "${parts.name}" lacks ${formatSize(neededBytes)} of files, but ${where} has room for ${formatSize(freeBytes)}`,
     { hint: 'Check that the right disk is mounted, or restore a part with --path' },
   );
 }

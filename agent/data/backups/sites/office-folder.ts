@@ -12,7 +12,6 @@ import { dirname, join } from 'node:path';
 import { explain, PlatformError } from '../../../../src/errors.ts';
 import { costOfFile, FULL_HINT, type Room, roomAtSite } from '../../../../src/data/backup-sites/quota.ts';
 import type { BackupUsage } from '../../../../src/data/backup-sites/usage-types.ts';
-import { largeSize } from '../../../../src/lib/text/large-size.ts';
 import { isNoSpace } from '../../../lib/files/no-space.ts';
 import { Semaphore } from '../../../lib/waiting/semaphore.ts';
 import { unlessMissing } from '../../../lib/files/disk.ts';
@@ -32,6 +31,7 @@ import {
   withFile,
 } from '../folder-helper/folder-tree.ts';
 import { DIRECT_CALLS, type FileCalls } from '../folder-helper/file-calls.ts';
+import { formatSize } from '../../../../src/lib/text/format-size.ts';
 
 const UPLOADS = '.uploads';
 /** An upload that has paused for this long was probably cut off, and gives way to one that needs its room. */
@@ -283,7 +283,7 @@ export class OfficeFolder {
     if (idle.length > 0) return this.#mustFit(path, bytes, draft);
     const { usedBytes } = await this.#counted();
     const reason =
-      upkeepBytes < quotaBytes - usedBytes ? 'on its disk' : `in its quota of ${largeSize(quotaBytes)}`;
+      upkeepBytes < quotaBytes - usedBytes ? 'on its disk' : `in its quota of ${formatSize(quotaBytes)}`;
     throw new PlatformError('disk_full', `It has no space left ${reason}`, { hint: FULL_HINT });
   }
 

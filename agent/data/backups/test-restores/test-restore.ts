@@ -12,7 +12,6 @@ import { currentSlug } from '../../../../src/ledger/releases/current-release.ts'
 import { slugFor } from '../../../../src/ledger/releases/type-images.ts';
 import { slugOn } from '../../../../src/ledger/releases/variants.ts';
 import { usersOf } from '../../../../src/ledger/volumes/shares.ts';
-import { largeSize } from '../../../../src/lib/text/large-size.ts';
 import { fetchSlug, slugBlobs } from '../../../lib/files/slug-files.ts';
 import { readUnsealed } from '../backup-files.ts';
 import type { BackupParts } from '../parts.ts';
@@ -24,6 +23,7 @@ import { stackImageOf } from '../../../../src/ledger/cluster/stack-image.ts';
 import { mustBeFound } from './must-be-found.ts';
 import { serverOf } from './server-of.ts';
 import { testCluster } from './test-cluster.ts';
+import { formatSize } from '../../../../src/lib/text/format-size.ts';
 
 /** Restores a backup into a scratch folder on this host, and opens its databases. Rejects if the restore fails. */
 export async function testRestore(
@@ -53,7 +53,7 @@ async function testVolume(parts: BackupParts, task: ProofTask, room: Room): Prom
     engine,
     path: relative('/', join('/', path)),
     outcome: 'untried',
-    detail: `its ${largeSize(bytes)} do not fit into the ${largeSize(room.bytes)} of disk space that the test may use. ${howToFit(room, bytes)}`,
+    detail: `its ${formatSize(bytes)} do not fit into the ${formatSize(room.bytes)} of disk space that the test may use. ${howToFit(room, bytes)}`,
   }));
   const bench = benchFor(parts, task, folder, room.signal);
   for (const found of survey.databases()) databases.push({ ...found, ...(await openDatabase(bench, found)) });

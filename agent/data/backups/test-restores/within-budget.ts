@@ -1,8 +1,8 @@
 import { run, UNTIL_STUCK } from '../../../../outside/run.ts';
 import { PlatformError } from '../../../../src/errors.ts';
-import { largeSize } from '../../../../src/lib/text/large-size.ts';
 import { freeBytesOf, reserveOf, RoomKeeper } from '../../../lib/files/keep-room.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
+import { formatSize } from '../../../../src/lib/text/format-size.ts';
 
 /** A test that a user asks for may take the disk's reserve down to this. */
 const BY_HAND_MIB = 1_024;
@@ -27,7 +27,7 @@ export async function usableBytes(folder: string, budgetBytes: number, keptMiB: 
 export function overBudget(limit: Limit, neededBytes: number = limit.bytes): PlatformError {
   return new PlatformError(
     'disk_full',
-    `The test needs more than the ${largeSize(limit.bytes)} of disk space that it may use. ${howToFit(limit, neededBytes)}`,
+    `The test needs more than the ${formatSize(limit.bytes)} of disk space that it may use. ${howToFit(limit, neededBytes)}`,
   );
 }
 

@@ -2,10 +2,10 @@ import type { Readable, Writable } from 'node:stream';
 import { ONE_OFF_START_MS } from '../../../../src/dynos/life/timeouts.ts';
 import { INTERNAL_HOST, INTERNAL_HOST_VARIABLE } from '../../../../src/lib/names/internal-host.ts';
 import type { Context } from '../../line/context.ts';
-import { shellQuote } from '../../print/quote.ts';
 import { runAttached } from '../../dynos/run/run-attached.ts';
 import { runClient } from '../../dynos/run/run-client.ts';
 import { terminalOf } from '../../line/terminal.ts';
+import { shellQuote } from '../../../../src/lib/text/shell-quote.ts';
 
 /** An invocation of `psql` or `redis-cli`. The password goes in `env`, which process listings do not show. */
 export type DatabaseClient = {

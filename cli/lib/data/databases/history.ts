@@ -5,8 +5,8 @@ import { formatPeriods } from '../../../../src/lib/text/zoned-time.ts';
 import type { Client } from '../../api/client.ts';
 import type { Context } from '../../line/context.ts';
 import { localZone } from '../../../../src/dynos/schedule/local-zone.ts';
-import { formatBytes } from '../../print/bytes.ts';
 import { POSTGRESQL } from './databases.ts';
+import { formatSize } from '../../../../src/lib/text/format-size.ts';
 
 export const HISTORY_PATH = `/kith/providers/${POSTGRESQL.service}/history` as const;
 
@@ -31,7 +31,7 @@ export function showHistory(screen: Context['screen'], history: HistoryResource)
     Target: history.target ?? `auto${place === undefined ? '' : ` (${place})`}`,
     'Older parts': history.locations.filter((each) => each !== place).join(', ') || 'none',
     Days: String(history.days),
-    Size: `${formatBytes(history.bytes)} of ${formatBytes(history.budget_bytes)}`,
+    Size: `${formatSize(history.bytes)} of ${formatSize(history.budget_bytes)}`,
     Problems: history.problems.join('. ') || 'none',
   });
 }

@@ -8,7 +8,6 @@ import type { OutliersResource, PostgresResource } from '../../../../src/api/add
 import { shortened } from '../../../../src/data/databases/postgres-log/mask-statement.ts';
 import { messageOf } from '../../../../src/errors.ts';
 import type { Client } from '../../api/client.ts';
-import { formatBytes } from '../../print/bytes.ts';
 import type { Screen } from '../../print/screen.ts';
 
 const OUTLIERS_SHOWN = 3;
@@ -34,7 +33,7 @@ export function postgresFacts({
   outliers,
 }: Activity): Readonly<Record<string, string | undefined>> {
   return {
-    ...(database && describePostgres(database, formatBytes)),
+    ...(database && describePostgres(database)),
     Blocked: database?.blockers.length === 0 ? 'none' : undefined,
     Statistics: outliers.why_unavailable === null ? undefined : `unknown. ${outliers.why_unavailable}`,
   };

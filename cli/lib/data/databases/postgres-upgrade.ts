@@ -7,11 +7,11 @@ import type { StackSpec } from '../../../../src/stacks.ts';
 import type { AppPath } from '../../../../src/api/client.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
-import { shellQuote } from '../../print/quote.ts';
 import { captureOutput, type Captured } from '../../dynos/run/run-attached.ts';
 import { volumesPath } from '../volumes.ts';
 import type { ServerApp } from './server-app.ts';
 import { untilBuildsEnd } from './server-build.ts';
+import { shellQuote } from '../../../../src/lib/text/shell-quote.ts';
 
 /** Prints the data's major version. Fails if the stack has a different one. */
 const MAJOR =

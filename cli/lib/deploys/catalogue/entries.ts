@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { sizeInMiB, type EntryNeeds } from '../../../../src/api/entry-needs.ts';
+import { type EntryNeeds } from '../../../../src/api/entry-needs.ts';
 import { parseImageName } from '../../../../src/lib/names/image-name.ts';
 import { Field } from '../compose/file/field.ts';
 import { loadProject } from '../compose/file/project.ts';
@@ -16,6 +16,7 @@ import type { Consent } from '../compose/consent.ts';
 import { exampleFor, readQuestions, type Answers, type Question } from './questions.ts';
 import { currentZone } from './current-zone.ts';
 import { portablePath } from '../../portable-path.ts';
+import { formatMiB } from '../../../../src/lib/text/format-size.ts';
 
 /** The `x-kith` block of a Compose file in `services/catalogue/`. */
 export type CatalogueEntry = EntryNeeds & {
@@ -138,7 +139,7 @@ export function memoryAdvice(entry: CatalogueEntry, answers: Answers = {}): stri
     ...answers,
     ...Object.fromEntries(on.map((part) => [part.switch, 'false'])),
   });
-  return `With ${on.map((part) => `--set ${part.switch}=false`).join(' ')}, it needs ${sizeInMiB(memory_mib)}`;
+  return `With ${on.map((part) => `--set ${part.switch}=false`).join(' ')}, it needs ${formatMiB(memory_mib)}`;
 }
 
 export function planEntry(entry: CatalogueEntry, settings: EntrySettings = {}): Plan {

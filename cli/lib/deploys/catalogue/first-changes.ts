@@ -1,5 +1,5 @@
 /* What only a new installation gets. It is set once and stays out of the plan, so updates neither add nor undo it. */
-import { openHosts, shortageOn, sizeInMiB } from '../../../../src/api/entry-needs.ts';
+import { openHosts, shortageOn } from '../../../../src/api/entry-needs.ts';
 import { CACHES_VAR } from '../../../../src/dynos/containers/cache-folders.ts';
 import { volumesPath } from '../../data/volumes.ts';
 import type { Context } from '../../line/context.ts';
@@ -7,6 +7,7 @@ import { changeIf, type Change } from '../compose/apply/change.ts';
 import type { ServicePlan } from '../compose/plan/plan-types.ts';
 import { AT_HOME, MAIN_SERVICE, needsOf, type CatalogueEntry } from './entries.ts';
 import type { Answers } from './questions.ts';
+import { formatMiB } from '../../../../src/lib/text/format-size.ts';
 
 /** The service's app must exist. */
 export async function firstChanges(
@@ -80,7 +81,7 @@ async function reservationChanges(
   const path = `/kith/apps/${app}/containers/${type}` as const;
   return changeIf(
     (await api.get(path)).reserved_mib == null,
-    `reserve ${sizeInMiB(reserved_mib)} of memory`,
+    `reserve ${formatMiB(reserved_mib)} of memory`,
     () => api.patch(path, { reserved_mib }),
   );
 }

@@ -1,6 +1,6 @@
 import type { CheckResource } from '../../../../src/api/dynos/health-check.ts';
-import { shellQuote } from '../../print/quote.ts';
 import { literal } from './compose-text.ts';
+import { shellQuote } from '../../../../src/lib/text/shell-quote.ts';
 
 /**
  * Combines a process type's checks, because a container has only one. Checks for the start count only if there are no

@@ -8,12 +8,12 @@ import { failOnStall } from '../../api/stall.ts';
 import { DUMP_MS, dumpPath } from '../../data/databases/databases.ts';
 import { ApiError, CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
-import { formatBytes } from '../../print/bytes.ts';
 import { COPY_MS } from '../../data/volumes.ts';
 import type { ExportFolder } from './export-folder.ts';
 import type { ExportImages } from './export-images.ts';
 import { gzipped, ZLIB_CHUNKS } from './image-folder.ts';
 import type { AppDatabase, ExportedApp } from './read-app.ts';
+import { formatSize } from '../../../../src/lib/text/format-size.ts';
 
 export type SavedDatabase = Pick<AppDatabase, 'kind' | 'vars'> & {
   readonly service: string;
@@ -98,7 +98,7 @@ async function save(
     await screen.progress(
       `Saving ${screen.paintErr.cyan(name)}`,
       async () => folder.write(file, await open()),
-      () => `done, ${formatBytes(folder.bytes - before)}`,
+      () => `done, ${formatSize(folder.bytes - before)}`,
     );
   } catch (cause) {
     if (!(cause instanceof ApiError)) throw cause;

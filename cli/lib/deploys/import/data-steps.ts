@@ -2,7 +2,6 @@ import type { Warned } from '../../../../src/api/data/volume.ts';
 import { countDifferences, describeCounts } from '../../../../src/data/databases/data-counts.ts';
 import { DUMP_MS } from '../../data/databases/databases.ts';
 import { ApiError, CliError } from '../../line/cli-error.ts';
-import { formatBytes } from '../../print/bytes.ts';
 import type { UpdateProgress } from '../../print/screen.ts';
 import { COPY_MS, volumesPath } from '../../data/volumes.ts';
 import { ownDatabases, type Database } from './addon-steps.ts';
@@ -11,6 +10,7 @@ import type { ImportState } from './import-state.ts';
 import { warn, type Move, type Step } from './move.ts';
 import type { SourceApp, SourceVolume } from './source.ts';
 import { spool } from './spool.ts';
+import { formatSize } from '../../../../src/lib/text/format-size.ts';
 
 /** A copy is `fresh` until its run has finished, so that an interrupted run does not repeat it. */
 const FRESH = 'fresh';
@@ -106,7 +106,7 @@ async function copyVolume(move: Move, { name, open }: SourceVolume, update: Upda
   await using archive = await spool(open, update);
   await prepareOverwrite(move, name);
   await move.context.api.upload(`${volumesPath(move.state.name, name)}/restore`, archive, COPY_MS);
-  return formatBytes(archive.bytes);
+  return formatSize(archive.bytes);
 }
 
 async function prepareOverwrite({ context, state }: Move, key: string): Promise<void> {

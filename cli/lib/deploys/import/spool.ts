@@ -6,10 +6,10 @@ import { messageOf } from '../../../../src/errors.ts';
 import type { RequestExtras } from '../../api/client.ts';
 import { CliError } from '../../line/cli-error.ts';
 import { fileReason } from '../../line/file-error.ts';
-import { formatBytes } from '../../print/bytes.ts';
 import type { UpdateProgress } from '../../print/screen.ts';
 import { scratchFolder, TEMP_VARIABLE } from '../../scratch-folder.ts';
 import type { OpenBytes } from './source.ts';
+import { formatSize } from '../../../../src/lib/text/format-size.ts';
 
 export type Spooled = AsyncDisposable & NonNullable<RequestExtras['upload']>;
 
@@ -23,19 +23,19 @@ export async function spool(open: OpenBytes, update: UpdateProgress): Promise<Sp
     for await (const chunk of await open()) {
       await file.writeFile(chunk).catch(failToWrite);
       bytes += chunk.length;
-      update(`${formatBytes(bytes)} read`, { isLogged: true });
+      update(`${formatSize(bytes)} read`, { isLogged: true });
     }
   } catch (cause) {
     await file.close();
     if (cause instanceof CliError) throw cause;
     const reason =
       (cause as NodeJS.ErrnoException).code === 'ECONNRESET' ? 'lost the connection' : messageOf(cause);
-    throw new CliError(`The download failed after ${formatBytes(bytes)}: ${reason}`, {
+    throw new CliError(`The download failed after ${formatSize(bytes)}: ${reason}`, {
       hint: "Run the command again. If that fails too, see the source's log",
       cause,
     });
   }
-  update(`loading ${formatBytes(bytes)}`, { isLogged: true });
+  update(`loading ${formatSize(bytes)}`, { isLogged: true });
   return {
     bytes,
     source: () => Readable.from(contentOf(file), { objectMode: false }),

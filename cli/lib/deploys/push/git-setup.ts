@@ -16,7 +16,7 @@ import {
   type Remote,
 } from './git.ts';
 import { ownCommand } from './own-command.ts';
-import { shellQuote } from '../../print/quote.ts';
+import { shellQuote } from '../../../../src/lib/text/shell-quote.ts';
 
 /**
  * The origin that git pushes to: the API in use, or the TCP address of the agent behind the Unix socket.

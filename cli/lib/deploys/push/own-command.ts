@@ -1,6 +1,6 @@
 import { resolve, sep } from 'node:path';
 import { isClient } from '../../is-client.ts';
-import { shellQuote } from '../../print/quote.ts';
+import { shellQuote } from '../../../../src/lib/text/shell-quote.ts';
 
 const LAUNCHER = resolve(import.meta.dirname, '../../../kith');
 const CLIENT_ENTRY = resolve(import.meta.dirname, '../../../client/kith.cjs');

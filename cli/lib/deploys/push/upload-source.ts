@@ -6,6 +6,7 @@ import { packFolder } from './archive.ts';
 import type { RequestExtras } from '../../api/client.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
+import { formatSize } from '../../../../src/lib/text/format-size.ts';
 
 type Uploader = Pick<Context, 'api' | 'world'> & { readonly screen: Pick<Context['screen'], 'progress'> };
 
@@ -45,8 +46,6 @@ export async function sendSource(
   upload: NonNullable<RequestExtras['upload']>,
 ): Promise<string> {
   const { source_blob } = await api.post('/sources');
-  await screen.progress(`Sending ${Math.ceil(upload.bytes / 1_024)} KB`, () =>
-    api.upload(source_blob.put_url, upload),
-  );
+  await screen.progress(`Sending ${formatSize(upload.bytes)}`, () => api.upload(source_blob.put_url, upload));
   return source_blob.get_url;
 }

@@ -2,7 +2,7 @@ import { Child, NO_DEADLINE, type RunError } from '../../../../outside/run.ts';
 import { targetOf, writeCa } from '../../heroku/heroku-access.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
-import { shellQuote } from '../../print/quote.ts';
+import { shellQuote } from '../../../../src/lib/text/shell-quote.ts';
 
 /** The peer's address as it appears in image names. */
 export async function registryOf(context: Context): Promise<string> {

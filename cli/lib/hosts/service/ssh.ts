@@ -3,8 +3,8 @@ import type { Readable } from 'node:stream';
 import { resolves } from '../../../../outside/resolves.ts';
 import { NO_DEADLINE, run } from '../../../../outside/run.ts';
 import { UsageError } from '../../line/cli-error.ts';
-import { shellQuote } from '../../print/quote.ts';
 import { runProgram, succeeds } from './program.ts';
+import { shellQuote } from '../../../../src/lib/text/shell-quote.ts';
 
 const SHARING = ['ControlMaster=auto', 'ControlPersist=600'];
 const OPTIONS = ['ConnectTimeout=15', 'ServerAliveInterval=15'];

@@ -9,6 +9,7 @@ import { digest, type KithPackage } from './kith-package.ts';
 import type { HostKind } from '../../../../src/api/hosts/upgrade.ts';
 import { packInstallation, PLAIN_TAR } from '../service/pack-installation.ts';
 import type { Arch } from '../service/production-modules.ts';
+import { formatSize } from '../../../../src/lib/text/format-size.ts';
 
 const ARCHITECTURES: readonly Arch[] = ['x64', 'arm64'];
 
@@ -56,7 +57,7 @@ async function send(context: Context, home: string): Promise<string> {
 export async function sendFile({ api, screen }: Context, file: string): Promise<string> {
   const id = await digest(file, 'sha256', 'hex');
   const { size: bytes } = await stat(file);
-  await screen.progress(`Sending ${Math.ceil(bytes / 1024 ** 2)} MB`, () =>
+  await screen.progress(`Sending ${formatSize(bytes)}`, () =>
     api.upload(`/kith/upgrade/bundles/${id}`, { source: () => createReadStream(file), bytes }),
   );
   return id;

@@ -1,6 +1,6 @@
 import type { FormationResource } from '../../../../src/api/dynos/formation.ts';
-import { shellQuote } from '../../print/quote.ts';
 import type { Part } from './named-parts.ts';
+import { shellQuote } from '../../../../src/lib/text/shell-quote.ts';
 
 export type Facts = {
   readonly app?: string | undefined;

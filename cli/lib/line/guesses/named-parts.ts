@@ -1,7 +1,7 @@
 /* Advice for a line that names a part of an app must not act on the whole app, or on another part. */
 import type { FormationResource } from '../../../../src/api/dynos/formation.ts';
-import { shellQuote } from '../../print/quote.ts';
 import type { Rest, Wish } from './read-line.ts';
+import { shellQuote } from '../../../../src/lib/text/shell-quote.ts';
 
 /** A word such as `worker`, `worker.1` or `worker=3`. */
 export type Part = {

@@ -1,8 +1,8 @@
-import { shellQuote } from '../../print/quote.ts';
 import type { Command } from '../command.ts';
 import { parseArgs } from '../parse-args.ts';
 import { DYNO } from './named-parts.ts';
 import type { Rest, Wish } from './read-line.ts';
+import { shellQuote } from '../../../../src/lib/text/shell-quote.ts';
 
 export const SHELL = /^(?:\/bin\/)?(?:ba|z|a)?sh$/;
 const SECRET_FLAG = /^--(?:[a-z]+-)*(?:token|password|pass|secret)$/;

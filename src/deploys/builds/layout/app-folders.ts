@@ -4,6 +4,7 @@ import { visibleText } from '../../../lib/text/visible-text.ts';
 import { ancestorsOf, parentOf } from './paths.ts';
 import { filesNamed, type SourceTree } from './source-tree.ts';
 import { listSome } from '../../../lib/text/list-some.ts';
+import { shellQuote } from '../../../lib/text/shell-quote.ts';
 
 /** From the surest sign of an app to the weakest. */
 export const APP_FILES: readonly RegExp[] = [
@@ -26,7 +27,7 @@ export function folderAdvice(tree: SourceTree): string | null {
     .map((folder) => visibleText(folder));
   const [first] = found;
   if (first === undefined) return null;
-  const word = /^[\w./@-]+$/.test(first) ? first : `'${first.replaceAll("'", String.raw`'\''`)}'`;
+  const word = shellQuote(first);
   const command = `\`kith builds:set folder=${word} -a APP\`, and deploy again`;
   if (found.length === 1) return `The folder "${first}" has an app. To build it, run ${command}`;
   return `These folders may have apps: ${listSome(found)}. Choose one, as in ${command}`;

@@ -1,7 +1,7 @@
 import type { DiskUse } from '../../../facts.ts';
-import { largeSize } from '../../../lib/text/large-size.ts';
 import type { Description, Given } from '../problem-types.ts';
 import type { DiskLevel } from '../../../lib/limits/disk-filling.ts';
+import { formatMiB } from '../../../lib/text/format-size.ts';
 
 export type UseKind =
   | 'volume'
@@ -32,7 +32,7 @@ export function spaceAdvice(
     logs: 'Keep logs for fewer days, as with `kith cluster:set log-retention=2d`',
     files: `On "${host}", find the files with \`sudo du -xh -d2 FOLDER | sort -h\`, and delete or move those that are not Kith's`,
   } satisfies Record<UseKind, string>;
-  const parts = uses.map(({ name, mib }) => `${name} (${largeSize(mib * 1024 ** 2)})`);
+  const parts = uses.map(({ name, mib }) => `${name} (${formatMiB(mib)})`);
   return {
     ...(parts.length > 0 && { detail: `Most space goes to ${parts.join(', ')}` }),
     hint: steps[uses[0]?.kind ?? ''] ?? hint,

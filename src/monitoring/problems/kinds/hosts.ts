@@ -18,7 +18,7 @@ import { WATCH_SETTING, WATCHES_WANTED } from '../../../lib/limits/watch-limit.t
 import { andMore, listSome } from '../../../lib/text/list-some.ts';
 import { diskTitle, spaceAdvice, type Crowded } from './disk-uses.ts';
 import type { DiskLevel } from '../../../lib/limits/disk-filling.ts';
-import { largeSize } from '../../../lib/text/large-size.ts';
+import { formatMiB } from '../../../lib/text/format-size.ts';
 
 type PeerRestored = Given<'host', { app: string | undefined; more: number; hasNewerCopy?: boolean }>;
 type PeerCopied = Readonly<{ original: Given<'name' | 'api'>; copy: Given<'name' | 'api'> | 'self' }>;
@@ -276,7 +276,7 @@ export const HOST_KINDS = {
       ...spaceAdvice(level, collectHint(level)),
       about: `${level.peer}/${level.disk}`,
       what: `${diskTitle(level.host, level.disk)} is filling up`,
-      why: `${largeSize(level.freeMiB * 1024 ** 2)} of ${largeSize(level.totalMiB * 1024 ** 2)} is free`,
+      why: `${formatMiB(level.freeMiB)} of ${formatMiB(level.totalMiB)} is free`,
     }),
   },
   host_short: { subject: 'host', severity: 'warning', alarm: SHORTAGE, describe: shortageText },

@@ -9,7 +9,6 @@ import { peerPath } from '../../../hosts/peers.ts';
 import { APP_SERVER_FLAGS } from '../server-flags.ts';
 import { mustStatus, providerPath } from './read-status.ts';
 import { describeFollower } from '../../../../../src/api/servers/describe-server.ts';
-import { formatBytes } from '../../../print/bytes.ts';
 import { showStatus } from './show-status.ts';
 
 /** The agent may first build and deploy the server's scripts. */
@@ -45,7 +44,7 @@ export function followCommand(engine: Engine): Command {
         await api.put(providerPath(server, 'follower'), { enabled: !off, peer }, { timeoutMs: UPDATE_MS });
         return poll(() => api.get(providerPath(server, 'status')), {
           onLook: ({ follower }) => {
-            if (follower !== null) update(describeFollower(follower, formatBytes));
+            if (follower !== null) update(describeFollower(follower));
           },
           until: (status) => (off ? status.follower === null : isFollowed(status, peer)),
           everyMs: world.pollMs,

@@ -1,6 +1,5 @@
 import { ENGINE_NAMES, serverCommand } from '../../../../../src/api/servers/engines.ts';
 import type { ServerStatus } from '../../../../../src/api/servers/status-types.ts';
-import { formatBytes } from '../../../print/bytes.ts';
 import type { Screen } from '../../../print/screen.ts';
 import { describeServer, promotionWarnings } from '../../../../../src/api/servers/describe-server.ts';
 
@@ -19,7 +18,7 @@ export function showStatus(screen: Screen, status: ServerStatus): void {
 
 export function statusFacts(status: ServerStatus): Readonly<Record<string, string | undefined>> {
   const promotion = `by \`${serverCommand(status, 'switch')}\``;
-  return describeServer(status, { promotion, size: formatBytes });
+  return describeServer(status, promotion);
 }
 
 export function warnOfPromotion(screen: Screen, app: string, servers: readonly ServerStatus[]): void {

@@ -4,7 +4,6 @@ import { isWithin } from '../../../../../src/lib/limits/mount-paths.ts';
 import { poll } from '../../../api/poll.ts';
 import { CliError } from '../../../line/cli-error.ts';
 import type { Context } from '../../../line/context.ts';
-import { formatBytes } from '../../../print/bytes.ts';
 import { COPY_MS, volumesPath, type VolumePath } from '../../../data/volumes.ts';
 import { runsAsLocalUser } from '../file/confinement.ts';
 import type { Change, Comparison } from './change.ts';
@@ -13,6 +12,7 @@ import { hostOf } from './hosts.ts';
 import { COPYING_VAR, type Marker, type VolumeRecord } from './marker.ts';
 import type { Home } from './volume-homes.ts';
 import { shownPath } from '../../../portable-path.ts';
+import { formatSize } from '../../../../../src/lib/text/format-size.ts';
 
 export const COPY_MIB_DEFAULT = 1_024;
 /** Each run reads folders up to this size, to notice edits. Larger ones hold data rather than settings. */
@@ -124,7 +124,7 @@ function copy({ context, options, plan }: Comparison, home: Home): Change {
   const content =
     seed === null
       ? 'folders for the volumes inside it'
-      : `a copy of ${shownPath(seed)} (${formatBytes(bytes)})`;
+      : `a copy of ${shownPath(seed)} (${formatSize(bytes)})`;
   const apply = async (): Promise<void> => {
     const url = `${await whenReady(context, home)}/restore`;
     await withArchive(entries, createZstdCompress(), (file) =>

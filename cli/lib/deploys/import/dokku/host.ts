@@ -1,10 +1,10 @@
 import { text } from 'node:stream/consumers';
 import { CliError } from '../../../line/cli-error.ts';
-import { shellQuote } from '../../../print/quote.ts';
 import { runProgram } from '../../../hosts/service/program.ts';
 import type { Ssh } from '../../../hosts/service/ssh.ts';
 import { parseReport, type Report } from './output.ts';
 import { RemoteError, RemoteProgram } from './remote-program.ts';
+import { shellQuote } from '../../../../../src/lib/text/shell-quote.ts';
 
 /** What precedes a Dokku command: nothing for the restricted user, whose key forces the program. */
 const PREFIXES = [[], ['dokku'], ['sudo', '-n', 'dokku']] as const;

@@ -2,8 +2,8 @@ import type { Writable } from 'node:stream';
 import { stripVTControlCharacters } from 'node:util';
 import { Child, NO_DEADLINE, type RunError } from '../../../../../outside/run.ts';
 import { CliError } from '../../../line/cli-error.ts';
-import { shellQuote } from '../../../print/quote.ts';
 import type { Ssh } from '../../../hosts/service/ssh.ts';
+import { shellQuote } from '../../../../../src/lib/text/shell-quote.ts';
 
 /** The exit status of ssh itself, as opposed to that of the remote command. */
 const SSH_FAILED = 255;
