@@ -10,6 +10,7 @@ import { checkCopied } from '../../src/hosts/sync/check-copied.ts';
 import { WatchedDisk } from '../helpers/watched-disk.ts';
 import { appId, CLUSTER, cluster, createApp } from '../ledger/builders.ts';
 import { log, memberOf, startPeer } from '../hosts/mesh/peers.ts';
+import type { Bid } from '../../src/dynos/leases/lease.ts';
 
 /** The newcomer has the lower id, so it dials at once. */
 const [seed, inviterSeed] = [1, 2]
@@ -67,7 +68,7 @@ test("a joining host votes to renew a member's lease", async () => {
   const { inviter, join } = await admitted();
   const votes: unknown[] = [];
   inviter.onFrame((_from, frame) => votes.push(decodeMessage(frame)));
-  const bid = { slot: `${appId(1)}/clock.1`, dyno: 'dyno', token: 1 };
+  const bid = { slot: `${appId(1)}/clock.1`, dyno: 'dyno', token: 1 } as Bid;
   const electorate = electorateId([inviter.self, NEWCOMER]);
   await join(async () => {
     inviter.send(NEWCOMER, encodeMessage({ t: 'lease-ask', ...bid, round: 1, electorate, isRenewal: true }));

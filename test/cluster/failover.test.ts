@@ -9,7 +9,7 @@ import { deploy } from './apps.ts';
 import { inviteOf, SOON, useCluster } from './cluster.ts';
 import type { Peer } from './peer.ts';
 import type { DoctorResource } from '../../src/monitoring/problems/doctor.ts';
-import type { Problem } from '../../src/monitoring/problems/problem-types.ts';
+import type { ProblemResource } from '../../src/monitoring/problems/problem-types.ts';
 
 vi.setConfig({ testTimeout: 300_000 });
 
@@ -37,7 +37,7 @@ function on({ name }: Peer): object {
   return { peer: { name } };
 }
 
-async function finding(peer: Peer, id: string): Promise<Problem | undefined> {
+async function finding(peer: Peer, id: string): Promise<ProblemResource | undefined> {
   return (await peer.call<DoctorResource>('/kith/doctor')).problems.find((each) => each.id === id);
 }
 

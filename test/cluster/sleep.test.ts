@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { appRequest } from '../../scripts/lib/app-request.ts';
 import { eventually } from '../helpers/eventually.ts';
-import { answers, deploy, writeApp } from './apps.ts';
+import { deploy, writeApp } from './apps.ts';
 import { SOON, useCluster, WAIT_MS } from './cluster.ts';
 import { Heroku } from '../heroku-cli/heroku.ts';
 

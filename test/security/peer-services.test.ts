@@ -176,7 +176,7 @@ test('sends data keys only to members, and accepts only valid keys', async () =>
   const stop = new AbortController();
   const parts = { chores: testChores({ closing: stop.signal }), log, view: viewOf, onFetched: () => {} };
   openKeyExchange({ ...parts, mesh: birch, keys: birchKeys });
-  expect(await askPeer(ash, birch.self, dataKeysService, {}, { withinMs: 60_000 })).toEqual({});
+  expect(await askPeer(ash, birch.self, dataKeysService, { stolen: [] }, { withinMs: 60_000 })).toEqual({});
   state = 'member';
   openKeyExchange({ ...parts, mesh: ash, keys: ashKeys });
   await eventually(() => ashKeys.has(current));

@@ -6,7 +6,6 @@ import {
   describeWideRole,
   narrowingHint,
   outwardAddress,
-  shellQuote,
   type FirstLinkResource,
 } from '../../../src/api/people/sharing.ts';
 import { bareHost } from '../../../src/lib/outside/ip-address.ts';

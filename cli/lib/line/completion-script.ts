@@ -20,7 +20,7 @@ function bash({ names }: CommandList): string {
 
 function zsh({ names, summaryOf }: CommandList): string {
   const rows = names().map(
-    (name) => `    '${name.replaceAll(':', String.raw`\:`)}:${quoted(summaryOf(name))}'`,
+    (name) => `    ${shellQuote(`${name.replaceAll(':', String.raw`\:`)}:${summaryOf(name)}`)}`,
   );
   return ZSH.replace('@commands@', () => rows.join('\n'));
 }

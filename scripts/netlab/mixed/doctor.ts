@@ -6,7 +6,7 @@ import { until } from '../until.ts';
 import type { Diagnosis } from './checker.ts';
 import type { Cast, MixedLab } from './mixed-lab.ts';
 import type { DoctorResource } from '../../../src/monitoring/problems/doctor.ts';
-import type { Problem } from '../../../src/monitoring/problems/problem-types.ts';
+import type { ProblemResource } from '../../../src/monitoring/problems/problem-types.ts';
 
 const ASK_EVERY_MS = 5_000;
 const ANSWER_MS = 30_000;
@@ -65,7 +65,7 @@ export async function followDoctor(home: MixedLab): Promise<void> {
 }
 
 /** Null if the host does not answer. */
-export async function askDoctor(home: FaultLab, host: LabHost): Promise<readonly Problem[] | null> {
+export async function askDoctor(home: FaultLab, host: LabHost): Promise<readonly ProblemResource[] | null> {
   const answer = await host
     .api<DoctorResource>('GET', '/kith/doctor', undefined, ANSWER_MS)
     .catch(() => null);
@@ -74,7 +74,7 @@ export async function askDoctor(home: FaultLab, host: LabHost): Promise<readonly
   return answer?.problems ?? null;
 }
 
-function commandFor({ servers }: MixedLab, { remedy }: Problem): readonly string[] | null {
+function commandFor({ servers }: MixedLab, { remedy }: ProblemResource): readonly string[] | null {
   if (remedy?.type === 'recover_volume') return ['volumes:recover', remedy.volume, '-a', remedy.app];
   if (remedy?.type !== 'promote_follower') return null;
   const server = Object.values(servers).find(({ app }) => app === remedy.provider);

@@ -4,12 +4,12 @@ export type AppUrls = {
   readonly name: string;
   readonly web_url: string;
   readonly local_url?: string | undefined;
-  readonly best_url?: string | undefined;
+  readonly best_url: string;
 };
 
 /** The URL to show first. */
 export function urlToOpen(app: AppUrls): string {
-  return app.best_url === undefined || isUnannounced(app) ? defaultUrl(app) : app.best_url;
+  return isUnannounced(app) ? defaultUrl(app) : app.best_url;
 }
 
 /** The best of the URLs with the app's name, which are those that have a form `PORT-APP`. */

@@ -173,7 +173,13 @@ test('reports the clock that differs from the others', () => {
 });
 
 test('includes problems that hosts report about themselves', () => {
-  const slow: Problem = { id: 'disk_slow', severity: 'warning', message: 'slow', hint: 'another disk' };
+  const slow: Problem = {
+    id: 'disk_slow',
+    severity: 'warning',
+    what: 'slow',
+    message: 'slow',
+    hint: 'another disk',
+  };
   expect(found({}, [examined(barn, 0, [slow])])).toEqual([
     { ...slow, host: barn, clue: { host: barn }, involves: { hosts: ['barn'] } },
   ]);

@@ -7,7 +7,6 @@ import { EXAMPLES } from '../problems/examples.ts';
 import { listEvents, type EventFilter } from '../../../src/api/events/list-events.ts';
 import { tellingLines } from '../../../src/api/events/telling-lines.ts';
 import type { Failure } from '../../../src/interfaces/endings.ts';
-import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
 import { incidentsIn } from '../../../src/ledger/events/incidents-in.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { Account, Report } from '../../../src/ledger/events/event-types.ts';

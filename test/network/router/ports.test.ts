@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { eventually } from '../../helpers/eventually.ts';
-import { httpDyno, rawDyno } from './helpers/dynos.ts';
+import { rawDyno } from './helpers/dynos.ts';
 import {
   ask,
   dial,
@@ -20,7 +20,6 @@ import {
   WHERE,
 } from './helpers/ports.ts';
 import { startRouter, tableOf, target, routeApp } from './helpers/test-router.ts';
-import { send } from './helpers/client.ts';
 
 /** Node's own iterator closes both directions once it has read one to its end. */
 const incoming = (socket: Socket): AsyncIterable<Buffer> => socket.iterator({ destroyOnReturn: false });

@@ -4,9 +4,7 @@ import { Origins } from '../../../agent/network/router/gate/origins.ts';
 import { Passwords } from '../../../agent/network/router/gate/passwords.ts';
 import { providerNetwork } from '../../../agent/network/router/gate/provider-network.ts';
 import { headersOf } from '../../../agent/network/router/gate/verdict.ts';
-import { routingRules } from '../../../src/ledger/traffic/routing-rules.ts';
 import { isBelow } from '../../../src/network/routing/gate/paths.ts';
-import { APP, routeApp, tableOf } from '../router/helpers/test-router.ts';
 
 test('a path is below a prefix only if no server could read it otherwise', () => {
   const below = ['', '/', '?a=/../b', '/a%2Fb', '/a..b/.c', '/100%25', '/%C3%A4', '/\xc3\xa4'];
