@@ -1,4 +1,7 @@
+import { pino } from 'pino';
 import { expect, test } from 'vitest';
+import { carryPromotion } from '../../agent/deploys/pipelines/promote.ts';
+import { lacksDefaults } from '../../src/deploys/builds/precedents.ts';
 import { blobsInReach } from '../../src/hosts/blobs/reach.ts';
 import type { PromotionId, SetupId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
@@ -14,6 +17,7 @@ import {
   createApp,
   deploy,
   refusal,
+  sealed,
   setConfig,
   slugOf,
   sync,
@@ -92,6 +96,42 @@ test('removing a pipeline wins over concurrent updates', () => {
   b?.run({ type: 'pipeline.set', pipeline: SHOP, name: 'store' });
   sync(...peers);
   for (const { view } of peers) expect(view.pipelines.size).toBe(0);
+});
+
+function deployWithDefaults(n: number, buildpack: string): Command {
+  const slug = { ...slugOf(`defaults ${n}`), buildpack, hasDefaults: true } as const;
+  return { type: 'release.deploy', app: appId(n), slug, description: '' };
+}
+
+test.each([
+  ['Python', null, '1'],
+  ['Python', '3', '3'],
+  ['Ruby', null, null],
+])('a promoted %s slug adds no workers to an app with WEB_CONCURRENCY=%s', async (pack, before, after) => {
+  const peer = first(withPipeline(1));
+  peer.run(deploy('one worker', 2));
+  peer.run(setConfig({ WEB_CONCURRENCY: before }, 2));
+  for (const n of [1, 3]) peer.run(deployWithDefaults(n, pack));
+  peer.run(promotion(2, 3));
+  const localPeer = {
+    view: () => peer.view,
+    command: async (command: Command) => peer.run(command),
+    seal: (_app: string, _key: string, value: string) => sealed(value),
+  };
+  const duty = dutiesIn(peer.view).find(({ kind }) => kind === 'promotion')!;
+  const parts = { localPeer, log: pino({ enabled: false }) };
+  await carryPromotion(parts as never, duty, new AbortController().signal);
+  expect([peer.config('WEB_CONCURRENCY', 2), peer.config('WEB_CONCURRENCY', 3)]).toEqual([after, null]);
+});
+
+test('an app lacks a default for its workers again after a rollback', () => {
+  const peer = first(withPipeline(1));
+  peer.run(deploy('one worker'));
+  const to = peer.app(1).current!;
+  peer.run(deployWithDefaults(1, 'Python'));
+  expect(lacksDefaults(peer.view, peer.app(1))).toBe(false);
+  peer.run({ type: 'release.rollback', app: appId(1), to });
+  expect(lacksDefaults(peer.view, peer.app(1))).toBe(true);
 });
 
 test('a promotion gives each target the slug that the source runs, with its own config', () => {

@@ -1,4 +1,4 @@
-import { lacksDefaults, pipelineApps } from '../../../src/deploys/builds/precedents.ts';
+import { lacksDefaults } from '../../../src/deploys/builds/precedents.ts';
 import { NoVariant } from '../../../src/deploys/variants/no-variant.ts';
 import { readAppFile, WORKERS_SCRIPT } from './app-tree.ts';
 import type { SlugJob } from './make-slug.ts';
@@ -9,7 +9,7 @@ const SEVERAL_WORKERS = /^# kith: several-workers$/m;
 
 /**
  * Code that has been running without a default for WEB_CONCURRENCY may keep state in its only process. So the build that
- * brings such a default sets the config var to 1.
+ * brings such a default sets the config var to 1. So does a promotion: see `wouldGainWorkers`.
  */
 export async function keepOneWorker(
   localPeer: SetUpPeer,
@@ -23,10 +23,4 @@ export async function keepOneWorker(
     throw new NoVariant('another build of it would get more workers, so deploy the app again');
   await setMissingConfig(localPeer, app, { WEB_CONCURRENCY: '1' }, request, print);
   print('       This app keeps one worker per dyno. For more: kith config:unset WEB_CONCURRENCY -a APP');
-  for (const other of pipelineApps(view, app)) {
-    if (other.id === app.id || other.destroyed || other.config.get('WEB_CONCURRENCY')?.value != null)
-      continue;
-    if (!lacksDefaults(view, other)) continue;
-    print(` !     Before you promote this build, run: kith config:set WEB_CONCURRENCY=1 -a ${other.name}`);
-  }
 }

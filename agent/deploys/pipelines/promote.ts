@@ -11,11 +11,15 @@
  */
 
 import type { Logger } from 'pino';
+import { wouldGainWorkers } from '../../../src/deploys/builds/precedents.ts';
 import type { Duty } from '../../../src/ledger/duty.ts';
 import { promotionOf, targetsLeft } from '../../../src/ledger/pipelines/pipeline-duties.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 
-export type PromoteParts = { readonly localPeer: Pick<LocalPeer, 'view' | 'command'>; readonly log: Logger };
+export type PromoteParts = {
+  readonly localPeer: Pick<LocalPeer, 'view' | 'command' | 'seal'>;
+  readonly log: Logger;
+};
 
 /** Creates the promotion's missing releases. Peers that run them fetch the slug, as for any release. */
 export async function carryPromotion(
@@ -30,8 +34,14 @@ export async function carryPromotion(
   for (const app of targetsLeft(localPeer.view(), promotion)) {
     signal.throwIfAborted();
     try {
+      const view = localPeer.view();
+      const target = view.apps.get(app);
+      const config =
+        target !== undefined && wouldGainWorkers(view, target, promotion.slug)
+          ? { WEB_CONCURRENCY: localPeer.seal(app, 'WEB_CONCURRENCY', '1') }
+          : {};
       await localPeer.command(
-        { type: 'release.promote', app, promotion: id },
+        { type: 'release.promote', app, promotion: id, config },
         { user: promotion.user, request: null },
       );
     } catch (err) {

@@ -4,7 +4,7 @@ import type { SlugRef } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
 
 /** The app and the others in its pipeline. */
-export function pipelineApps({ apps }: Pick<View, 'apps'>, app: App): readonly App[] {
+function pipelineApps({ apps }: Pick<View, 'apps'>, app: App): readonly App[] {
   const pipeline = app.coupling?.pipeline;
   return pipeline === undefined
     ? [app]
@@ -20,10 +20,19 @@ function precedents(view: Pick<View, 'apps'>, app: App): readonly (readonly Slug
   return apps.map((each) => latestSlugs(each)).filter((slugs) => slugs.length > 0);
 }
 
-/** Whether this app's code has been running without Heroku's defaults, such as WEB_CONCURRENCY. */
+/**
+ * Whether this app's code has been running without Heroku's defaults, such as WEB_CONCURRENCY. Only the newest slug counts,
+ * because a rollback also takes back the config var that stood in for them.
+ */
 export function lacksDefaults(view: Pick<View, 'apps'>, app: App, variantOf?: SlugRef): boolean {
   if (variantOf !== undefined) return variantOf.hasDefaults !== true;
-  return precedents(view, app).some((slugs) => slugs.every((slug) => slug.hasDefaults !== true));
+  return precedents(view, app).some(([newest]) => newest?.hasDefaults !== true);
+}
+
+/** Whether a promotion of this slug must set WEB_CONCURRENCY=1, as a build would. Ruby and PHP choose no workers by it. */
+export function wouldGainWorkers(view: Pick<View, 'apps'>, app: App, slug: SlugRef): boolean {
+  if (slug.hasDefaults !== true || slug.buildpack === 'Ruby' || slug.buildpack === 'PHP') return false;
+  return app.config.get('WEB_CONCURRENCY')?.value == null && lacksDefaults(view, app);
 }
 
 /**

@@ -196,7 +196,8 @@ export function promote(fold: Fold, command: CommandOf<'release.promote'>): read
   const { slug, description, user } = promotion;
   mustSuitData(fold.view, on.app, slug);
   const by = { user, request };
-  const release = releaseDraft(on.state, by, { cause: 'promote', description, slug, config: {} });
+  const { config = {} } = command;
+  const release = releaseDraft(on.state, by, { cause: 'promote', description, slug, config });
   return [{ ...release, parents: [...release.parents, promotion.op] }, ...formationNow(on, slug, by)];
 }
 

@@ -117,7 +117,13 @@ export type PipelineCommand =
       readonly targets: readonly AppId[];
     }
   /** Creates one target's release for a promotion. Idempotent. */
-  | { readonly type: 'release.promote'; readonly app: AppId; readonly promotion: PromotionId };
+  | {
+      readonly type: 'release.promote';
+      readonly app: AppId;
+      readonly promotion: PromotionId;
+      /** Vars that the target needs for this slug. */
+      readonly config?: Readonly<Record<string, Sealed>>;
+    };
 
 export type Pipeline = {
   readonly id: PipelineId;
