@@ -9,6 +9,8 @@ import { ReservedNames } from '../../src/ledger/zones/reserved-names.ts';
 import { guessedSidecars, withLocalLender } from '../../src/peer/dynos/local-lender.ts';
 import type { PeerState } from '../../src/peer/state.ts';
 import { wholeOrder } from '../../src/sites/apps/order-app.ts';
+import { readSettings } from '../../src/sites/apps/read-settings.ts';
+import { hasSettings, settingCommands } from '../../src/sites/apps/write-settings.ts';
 import { orderAt, setUpChain, siteId, Leader } from '../sites/chain.ts';
 import {
   appId,
@@ -158,10 +160,10 @@ function withSidecar(isChecked: boolean, settings = {}): TestPeer {
 
 const sidecarOf = (peer: TestPeer) => peer.app(2).containers.get(WEB)!;
 
-function running({ fold }: TestPeer): PeerState {
+function running({ fold }: TestPeer, isChecked = true): PeerState {
   const lives = [1, 2].map((n) => ({
     dyno: `d${n}`,
-    slot: { app: appId(n), type: WEB, checks: [] },
+    slot: { app: appId(n), type: WEB, ...(isChecked && { checks: [] }) },
     state: { tag: 'up' },
   }));
   return { fold, dynos: new Map(lives.map((life) => [life.dyno, life])) } as never;
@@ -183,6 +185,32 @@ test('the sidecar of a checked VPN waits for no tunnel, until its host has judge
     files: {},
   });
   expect(guessedSidecars(running(peer))).toEqual([]);
+});
+
+test('a guess about the tunnel does not hold once the VPN has no health check', () => {
+  const peer = withSidecar(true);
+  peer.run(MIGRATE);
+  const { settings, privileges } = sidecarOf(peer);
+  const container = { ...settings, privileges } as NonNullable<DynoSpec['container']>;
+  const settingIf = (isChecked: boolean) =>
+    withLocalLender(running(peer, isChecked), { container }).container?.needsTunnel;
+  expect([settingIf(true), settingIf(false)]).toEqual([false, undefined]);
+});
+
+test("an office's guess about the tunnel reaches no site, and a site's own outlasts an order", () => {
+  const peer = withSidecar(true);
+  const read = () => [...readSettings(peer.view, peer.app(2)).values()];
+  const ordered = read();
+  peer.run(MIGRATE);
+  expect([read(), hasSettings(peer.view, peer.app(2), ordered)]).toEqual([ordered, true]);
+  const obey = (settings: object) => {
+    const value = { settings, mayBeRoot: false, privileges: sidecarOf(peer).privileges! };
+    for (const command of settingCommands(peer.view, peer.app(2), [{ kind: 'container', key: WEB, value }]))
+      peer.run(command);
+    return sidecarOf(peer).settings;
+  };
+  expect(obey({ port: 81 })).toEqual({ port: 81, needsTunnel: false, isTunnelGuessed: true });
+  expect(obey({ needsTunnel: true })).toEqual({ needsTunnel: true });
 });
 
 test('a sidecar that already waited for its tunnel still does', () => {

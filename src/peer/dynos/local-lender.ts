@@ -1,5 +1,6 @@
 import type { DynoSpec } from '../../interfaces/runtime.ts';
 import { type Lender, lenderOf } from '../../ledger/containers/network-mode.ts';
+import { withoutGuess } from '../../ledger/containers/without-guess.ts';
 import { isOfType } from '../../dynos/placement/shared-networks.ts';
 import type { PeerState } from '../state.ts';
 import { awaitsMigration } from '../../ledger/settings/fold-settings.ts';
@@ -12,12 +13,12 @@ export function withLocalLender(
   part: Pick<DynoSpec, 'container'>,
 ): Pick<DynoSpec, 'container' | 'lender'> {
   const wanted = lenderOf(part.container);
-  if (wanted === undefined) return part;
+  if (wanted === undefined || !part.container) return part;
   const life = lenderIn(dynos, wanted);
   if (life === undefined) return part;
   const lender = { dyno: life.dyno, isChecked: life.slot.checks !== undefined };
-  if (!lender.isChecked || !part.container || !awaitsMigration(fold.view, 'wait-for-tunnels'))
-    return { ...part, lender };
+  if (!lender.isChecked) return { container: withoutGuess(part.container), lender };
+  if (!awaitsMigration(fold.view, 'wait-for-tunnels')) return { ...part, lender };
   return { container: { needsTunnel: false, ...part.container }, lender };
 }
 
@@ -28,13 +29,11 @@ type Sidecar = {
   readonly lender: DynoId;
 };
 
-/** The local sidecars whose `tunnel=false` a migration wrote. A site leaves them to its office. */
+/** The local sidecars whose `tunnel=false` a migration wrote. */
 export function guessedSidecars({ dynos, fold }: PeerState): readonly Sidecar[] {
   return [...dynos.values()].flatMap(({ dyno, slot: { app, type }, state }) => {
-    const owner = fold.view.apps.get(app);
-    const container = owner?.containers.get(type);
-    if (container?.settings.isTunnelGuessed !== true || state.tag !== 'up' || owner?.ordered != null)
-      return [];
+    const container = fold.view.apps.get(app)?.containers.get(type);
+    if (container?.settings.isTunnelGuessed !== true || state.tag !== 'up') return [];
     const wanted = lenderOf(container);
     const lender = wanted && lenderIn(dynos, wanted)?.dyno;
     return lender === undefined ? [] : { dyno, app, type, lender };

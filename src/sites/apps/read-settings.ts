@@ -1,5 +1,6 @@
 import type { App } from '../../ledger/apps/app-types.ts';
 import { isSingleton, quantityOf } from '../../ledger/apps/placement-rules.ts';
+import { withoutGuess } from '../../ledger/containers/without-guess.ts';
 import type { JobSpec } from '../../ledger/jobs/job-types.ts';
 import { jobIdOf, jobKey } from '../../ledger/jobs/jobs-of.ts';
 import { settingId, type Setting } from '../../ledger/ordered-apps/setting.ts';
@@ -31,7 +32,7 @@ function* dynoSettings(app: App): Generator<Setting> {
     };
   for (const [key, value] of app.checks) yield { kind: 'check', key, value };
   for (const [key, { settings, mayBeRoot, privileges = [] }] of app.containers)
-    yield { kind: 'container', key, value: { settings, mayBeRoot, privileges } };
+    yield { kind: 'container', key, value: { settings: withoutGuess(settings), mayBeRoot, privileges } };
   for (const {
     cron,
     zone,

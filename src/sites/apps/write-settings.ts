@@ -4,6 +4,7 @@ import type { AppId, ProcessType, VolumeId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { isSingleton, quantityOf } from '../../ledger/apps/placement-rules.ts';
 import type { Command } from '../../ledger/command.ts';
+import { withoutGuess } from '../../ledger/containers/without-guess.ts';
 import { jobIdOf } from '../../ledger/jobs/jobs-of.ts';
 import { pathOfKey, settingId, type Setting, type SettingValues } from '../../ledger/ordered-apps/setting.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
@@ -56,7 +57,7 @@ function commandsFor(view: View, owner: App, { kind, key, value }: Setting): rea
     case 'check':
       return [{ type: 'check.set', app, process, setting: value }];
     case 'container': {
-      const unset = Object.keys(owner.containers.get(process)?.settings ?? {}).map(
+      const unset = Object.keys(withoutGuess(owner.containers.get(process)?.settings ?? {})).map(
         (name) => [name, null] as const,
       );
       const settings = { ...Object.fromEntries(unset), ...value?.settings };

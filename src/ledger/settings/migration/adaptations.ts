@@ -16,14 +16,14 @@ import { mirrorOf } from '../../volumes/holders.ts';
 
 /**
  * Sidecars of a VPN with a health check did not wait for a tunnel, and a VPN server never has one. The ledger cannot tell
- * a server from a client, so the lender's host takes the setting back once it sees a tunnel. A site follows its office.
+ * a server from a client, so the lender's host takes the setting back once it sees a tunnel.
  */
 export function spareSidecars(fold: Fold): readonly OpDraft[] {
   const { view } = fold;
   return sidecarTypes(view.apps).flatMap(({ app, type, lender }) => {
-    const { ordered, containers } = view.apps.get(app) as App;
+    const { containers } = view.apps.get(app) as App;
     const isChosen = containers.get(type)?.settings.needsTunnel !== undefined;
-    if (ordered != null || isChosen || !isCheckedVpn(view, lender)) return [];
+    if (isChosen || !isCheckedVpn(view, lender)) return [];
     const settings = { needsTunnel: false, isTunnelGuessed: true };
     return updateContainer(fold, { type: 'container.update', app, process: type, settings, files: {} });
   });
