@@ -63,6 +63,8 @@ export class ForwardKeeper implements Disposable {
   #ports: PortReport = { listening: [], failed: [] };
   /** The shortcuts that the kernel may have, by `keyOf`. */
   #granted: ReadonlyMap<string, Grant> = new Map();
+  /** An installed helper outlives upgrades. One that knows no shortcuts must still open and forward ports. */
+  #isHelperOld = false;
   #isHelperWell = false;
   /** Null until the first wish: the previous agent may have left rules. */
   #hasRules: boolean | null = null;
@@ -87,6 +89,7 @@ export class ForwardKeeper implements Disposable {
       if (this.#shortcuts.length > 0) this.#soon(RENEW_MS);
     });
     parts.helper.onLost(() => {
+      this.#isHelperOld = false;
       // Only a helper can cut connections, so the next one must start now.
       if (this.#isHelperWell && this.#granted.size > 0) this.#soon(RECHECK_MS);
     });
@@ -142,7 +145,7 @@ export class ForwardKeeper implements Disposable {
   #wanted(): readonly Shortcut[] {
     const { listening, failed } = this.#ports;
     return this.#shortcuts
-      .filter(({ port }) => failed.every(({ number }) => number !== port))
+      .filter(({ port }) => !this.#isHelperOld && failed.every(({ number }) => number !== port))
       .map((each) => ({ ...each, isOpen: each.isOpen && listening.includes(each.port) }));
   }
 
@@ -222,8 +225,11 @@ export class ForwardKeeper implements Disposable {
       this.#isHelperWell = true;
       return reason;
     } catch (error) {
-      if (error instanceof HelperError && error.problem !== 'helper-failed') this.#granted = before;
-      throw error;
+      if (!(error instanceof HelperError) || error.problem === 'helper-failed') throw error;
+      this.#granted = before;
+      if (error.problem === 'no-helper' || shortcuts.length === 0) throw error;
+      this.#isHelperOld = true;
+      return this.#ask(wish, []);
     }
   }
 

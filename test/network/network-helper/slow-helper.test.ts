@@ -5,6 +5,7 @@ import { HelperHolder } from '../../../agent/network/address-holder/helper-holde
 import { HelperError } from '../../../agent/network/lib/network-helper/client.ts';
 import { ForwardKeeper } from '../../../agent/network/published-ports/forward-keeper.ts';
 import type { PortReport } from '../../../src/interfaces/router.ts';
+import type { PublishedReport } from '../../../src/network/routing/published/report-types.ts';
 import type { RouteTable } from '../../../src/network/routing/table.ts';
 import { testChores } from '../../helpers/chores.ts';
 
@@ -63,13 +64,17 @@ const SHORTCUT = { address: '127.9.9.9', port: 62_000, to: '127.0.0.1', toPort: 
 const LISTENING = { listening: [SHORTCUT.port], failed: [] };
 
 /** A keeper that has asked for one shortcut, and its requests so far. */
-async function keeperWith(answer: (body: object) => Promise<null>, ports: PortReport = LISTENING) {
+async function keeperWith(
+  answer: (body: object) => Promise<null>,
+  ports: PortReport = LISTENING,
+  published: PublishedReport | null = null,
+) {
   const handlers: ((report: PortReport) => void)[] = [];
   const asked: object[] = [];
   const ask = (_name: string, body: object) => (asked.push(body), answer(body) as Promise<never>);
   const keeper = new ForwardKeeper({
     helper: { ...helperWith(Promise.resolve(null)), ask },
-    router: { published: null, onPublished() {}, onPorts: (tell) => void handlers.push(tell) },
+    router: { published, onPublished() {}, onPorts: (tell) => void handlers.push(tell) },
     sharesNetwork: true,
     wantsShortcuts: true,
     admitted: () => Promise.resolve({}),
@@ -100,12 +105,29 @@ test('a new dyno waits until the helper has ended the shortcut to a former one',
   expect(order).toEqual(['gave up', 'withdrawn']);
 });
 
+test("a helper that knows no shortcuts still opens published ports in the host's firewall", async () => {
+  const range = { protocol: 'tcp', first: 2222, count: 1 } as const;
+  const ranges = { ssh: { ...range, open: ['::'], failures: [], detours: [] } };
+  const taken: object[] = [];
+  const answer = async (body: object): Promise<null> => {
+    if ('shortcuts' in body) throw new HelperError('old-helper', 'Unrecognized key');
+    taken.push(body);
+    return null;
+  };
+  const { keeper } = await keeperWith(answer, LISTENING, { ranges });
+  const published = { ssh: { ...range, up: [], addresses: [] } };
+  keeper.follow({ published } as unknown as RouteTable, [SHORTCUT]);
+  await keeper.settled;
+  expect(taken.at(-1)).toEqual({ forwards: [], openings: [{ ...range, address: null }] });
+  expect(keeper.problem).toBeNull();
+});
+
 test('a helper that knows no shortcuts holds up no dyno', async () => {
   const { keeper, asked } = await keeperWith(async (body) => {
     if ('shortcuts' in body) throw new HelperError('old-helper', 'Unrecognized key');
     return null;
   });
-  expect(asked.map((body) => 'shortcuts' in body)).toEqual([true]);
+  expect(asked.map((body) => 'shortcuts' in body)).toEqual([true, false]);
   keeper.follow({} as RouteTable, []);
   await keeper.withdrawn(new AbortController().signal);
   expect(keeper.problem).toBeNull();
