@@ -56,6 +56,11 @@ export function formerSettingsField(settings: Switches): { readonly safeguards: 
 /** The agent of 0.24.0 shows and takes settings only under this name. */
 export const FORMER_SETTINGS_FIELD = 'safeguards';
 
+/** The API of 0.24.0 ignores `delete_old_backups`, and lets backups expire. */
+export function alwaysDeletesBackups(cluster: { readonly delete_old_backups?: boolean }): boolean {
+  return cluster.delete_old_backups === undefined;
+}
+
 type Switches = Readonly<Record<string, boolean>>;
 
 // Messages and facts

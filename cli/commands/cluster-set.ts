@@ -3,12 +3,13 @@ import { CLUSTER_SETTINGS, RULES } from '../../src/ledger/settings/setting-types
 import { HELD_BACK, MAKE_REAL } from '../../src/ledger/settings/standing.ts';
 import { STANDARD_PORTS, type WebPorts } from '../../src/ledger/web-ports/web-port-types.ts';
 import { closedWebPorts } from '../lib/network/web-ports.ts';
-import { UsageError } from '../lib/line/cli-error.ts';
+import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { nearest } from '../lib/line/suggest.ts';
 import { LOG_HOURS_MAX } from '../../src/ledger/log-retention/retention-types.ts';
 import { keyValue } from '../../src/lib/text/overridden.ts';
-import { FORMER_SETTINGS_FIELD } from '../../src/previous-release.ts';
+import { alwaysDeletesBackups, FORMER_SETTINGS_FIELD } from '../../src/previous-release.ts';
+import { FINISH_HINT } from '../../src/upgraded.ts';
 
 const HINT = `Use NAME=on or NAME=off. Available settings: ${CLUSTER_SETTINGS.join(', ')}. For ports, use web-ports=80,443. For logs, use log-retention=3d`;
 const PORTS = 'web-ports=';
@@ -50,6 +51,10 @@ export default defineCommand({
       .map(parseHours)
       .at(-1);
     mustKeepRules(settings);
+    if (deletes === false && alwaysDeletesBackups(await api.get('/kith/cluster')))
+      throw new CliError(`Cannot set ${DELETES}=off: this host's Kith would go on deleting them`, {
+        hint: FINISH_HINT,
+      });
     const cluster = await screen.progress(`Setting ${args.settings.join(', ')}`, () =>
       api.patch('/kith/cluster', {
         [FORMER_SETTINGS_FIELD]: settings,

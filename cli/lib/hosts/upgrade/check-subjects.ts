@@ -3,6 +3,7 @@ import { INSTALLATION_STEPS } from '../../../../src/hosts/upgrades/installation-
 import { SERVER_STEPS } from '../../../../src/hosts/upgrades/server-steps.ts';
 import { CLUSTER_SETTINGS } from '../../../../src/ledger/settings/setting-types.ts';
 import { isRetiredStep } from '../../../../src/ledger/upgrades/retired-steps.ts';
+import { FORMER_SETTINGS_FIELD } from '../../../../src/previous-release.ts';
 import { orAbsent } from '../../api/or-absent.ts';
 import { UsageError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
@@ -25,8 +26,9 @@ export async function checkSubjects(
 export async function warnIfTurnedOff({ api, screen }: Context, unlisted: readonly string[]): Promise<void> {
   const named = CLUSTER_SETTINGS.filter((name) => unlisted.includes(name));
   if (named.length === 0) return;
-  const { settings } = await api.get('/kith/cluster');
-  for (const name of named.filter((each) => settings?.[each] === false))
+  const cluster = await api.get('/kith/cluster');
+  const settings = cluster.settings ?? cluster[FORMER_SETTINGS_FIELD];
+  for (const name of named.filter((each) => settings[each] === false))
     screen.warn(`${name} was turned off, and stays off. To turn it on, run \`kith cluster:set ${name}=on\``);
 }
 
