@@ -187,6 +187,17 @@ test('the sidecar of a checked VPN waits for no tunnel, until its host has judge
   expect(guessedSidecars(running(peer))).toEqual([]);
 });
 
+test('Kith takes its guess back in an app that only admins may change, and changes nothing else there', () => {
+  const peer = withSidecar(true);
+  const about = { type: 'container.update', app: appId(2), process: WEB, files: {} } as const;
+  peer.run({ ...about, settings: {}, privileges: [...sidecarOf(peer).privileges!, { kind: 'privileged' }] });
+  peer.run(MIGRATE);
+  const mayWrite = (user: string, settings: object) => peer.decide({ ...about, settings }, { user }).ok;
+  const undo = { needsTunnel: null };
+  expect([mayWrite(BOB, undo), mayWrite('kith', { port: 81 })]).toEqual([false, false]);
+  expect(mayWrite('kith', undo)).toBe(true);
+});
+
 test('a guess about the tunnel does not hold once the VPN has no health check', () => {
   const peer = withSidecar(true);
   peer.run(MIGRATE);

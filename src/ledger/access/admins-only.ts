@@ -1,3 +1,4 @@
+import { dequal } from 'dequal';
 import { PlatformError } from '../../errors.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Command, CommandContext } from '../command.ts';
@@ -37,5 +38,13 @@ export function mustNotEndInLockedApp(view: View, command: Command, { user }: Co
   const app = view.apps.get(command.app);
   // Kith itself keeps a database server's scripts current.
   if (app === undefined || (user === 'kith' && app.config.has(PROVIDER_VAR))) return;
+  if (user === 'kith' && onlyRestoresTunnel(command)) return;
   mustNotBeLocked(view, actorOf(view, user), app);
+}
+
+/** Kith takes back its own guess that a sidecar needs no tunnel. */
+function onlyRestoresTunnel(command: Command): boolean {
+  if (command.type !== 'container.update') return false;
+  const { type, app, process } = command;
+  return dequal(command, { type, app, process, settings: { needsTunnel: null }, files: {} });
 }
