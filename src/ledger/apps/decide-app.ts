@@ -12,7 +12,7 @@ import type { App } from './app-types.ts';
 import { actorOf } from '../access/permissions.ts';
 import type { UserEmail } from '../values.ts';
 import { mustNotTakeAppName } from '../zones/must-not-be-reserved.ts';
-import { markedBuildpacks, NO_LAYOUT, type Layout } from './layout.ts';
+import { NO_LAYOUT } from './layout.ts';
 import { COMPRESSION_MARK } from '../../previous-release.ts';
 
 const NAME_LENGTH_MIN = 3;
@@ -128,12 +128,7 @@ export function setBuildpacks(fold: Fold, command: CommandOf<'buildpacks.set'>):
   const isSame =
     buildpacks.length === app.buildpacks.length && buildpacks.every((url, at) => url === app.buildpacks[at]);
   if (isSame) return [];
-  return [
-    {
-      parents: headsOf(state.buildpacks),
-      body: { kind: 'buildpacks.set', app: app.id, buildpacks: markedBuildpacks(buildpacks, app.layout) },
-    },
-  ];
+  return [{ parents: headsOf(state.buildpacks), body: { kind: 'buildpacks.set', app: app.id, buildpacks } }];
 }
 
 export function setLayout(fold: Fold, command: CommandOf<'layout.set'>): readonly OpDraft[] {
@@ -141,23 +136,12 @@ export function setLayout(fold: Fold, command: CommandOf<'layout.set'>): readonl
   const before = app.layout ?? NO_LAYOUT;
   const layout = { ...before, ...command.change };
   if (dequal(layout, before)) return [];
-  const parents = { buildpacks: headsOf(state.buildpacks), layout: headsOf(state.layout) };
-  return layoutDrafts(app, dequal(layout, NO_LAYOUT) ? null : layout, parents);
-}
-
-/** The mark comes first, so that no peer has the layout without it. */
-export function layoutDrafts(
-  { id: app, buildpacks }: { readonly id: AppId; readonly buildpacks: readonly string[] },
-  layout: Layout | null,
-  parents: Readonly<Record<'buildpacks' | 'layout', OpDraft['parents']>>,
-): readonly OpDraft[] {
-  return [
-    {
-      parents: parents.buildpacks,
-      body: { kind: 'buildpacks.set', app, buildpacks: markedBuildpacks(buildpacks, layout) },
-    },
-    { parents: parents.layout, body: { kind: 'layout.set', app, layout } },
-  ];
+  const body = {
+    kind: 'layout.set',
+    app: app.id,
+    layout: dequal(layout, NO_LAYOUT) ? null : layout,
+  } as const;
+  return [{ parents: headsOf(state.layout), body }];
 }
 
 export function mustFreeName(fold: Fold, name: string, user: UserEmail): AppName {

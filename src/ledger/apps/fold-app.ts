@@ -5,8 +5,10 @@ import { compareStamps } from '../hlc.ts';
 import { writtenBy } from '../register.ts';
 import type { AppEdit } from './app-edit.ts';
 import type { AppBody } from './app-types.ts';
-import { OLDER_AGENTS_MARK } from './layout.ts';
 import { trashFolds } from './trash/fold-trash.ts';
+
+/** Lists of buildpacks that were stored before format 24 begin with this in a monorepo. */
+const STORED_MARK = 'Upgrade Kith on this host to build an app of a monorepo';
 
 export const appFolds: Folds<AppBody> = {
   'app.create': (app, op, body) => {
@@ -66,7 +68,7 @@ export const appFolds: Folds<AppBody> = {
       buildpacks: writtenBy(
         op,
         app.state.buildpacks,
-        buildpacks.filter((each) => each !== OLDER_AGENTS_MARK),
+        buildpacks.filter((each) => each !== STORED_MARK),
       ),
     }),
   'layout.set': (app, op, { layout }) => app.set({ layout: writtenBy(op, app.state.layout, layout) }),

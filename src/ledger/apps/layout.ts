@@ -21,11 +21,3 @@ export const layoutFields = z.object({
   procfile: path.nullable(),
   watch: z.array(path).max(50),
 });
-
-/** An older agent would build the repository's root. It fails at this invalid buildpack, which newer ones hide. */
-export const OLDER_AGENTS_MARK = 'Upgrade Kith on this host to build an app of a monorepo';
-
-export function markedBuildpacks(buildpacks: readonly string[], layout: Layout | null): readonly string[] {
-  const isMoved = (layout?.folder ?? layout?.dockerfile ?? layout?.procfile ?? null) !== null;
-  return isMoved ? [OLDER_AGENTS_MARK, ...buildpacks] : buildpacks;
-}

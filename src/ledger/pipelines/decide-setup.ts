@@ -1,5 +1,5 @@
 import { notFound } from '../../errors.ts';
-import { createApp, layoutDrafts, mustApp } from '../apps/decide-app.ts';
+import { createApp, mustApp } from '../apps/decide-app.ts';
 import type { CommandContext, CommandOf } from '../command.ts';
 import { draftRef } from '../draft-ref.ts';
 import type { Fold } from '../fold-state.ts';
@@ -28,7 +28,7 @@ export function createSetup(
     // A peer may start the setup as soon as it has that op, so the layout comes before it.
     ...(layout === null
       ? []
-      : layoutDrafts({ id: app, buildpacks: [] }, layout, { buildpacks: [], layout: [] })),
+      : [{ parents: [], body: { kind: 'layout.set', app, layout } } satisfies OpDraft]),
     { parents: [draftRef(0)], body: { kind: 'setup.create', app, ...setup, user: by.user } },
     ...coupling.map((place): OpDraft => ({
       parents: [draftRef(0)],
