@@ -17,7 +17,13 @@ import { LedgerPeer } from './ledger-peer.ts';
 
 const BY = { user: 'kith', request: null };
 const LINK = { id: appId(9), name: 'leeds', purpose: 'apps', side: 'site' } as const;
-const USER: OfficeUser = { user: 'bob', app: appId(1), permissions: PERMISSIONS, scopes: ['global'] };
+const USER: OfficeUser = {
+  user: 'bob',
+  isAdmin: false,
+  app: appId(1),
+  permissions: PERMISSIONS,
+  scopes: ['global'],
+};
 
 async function setUp() {
   const localPeer = new LedgerPeer();
@@ -42,11 +48,11 @@ test('at a site, a user of the office has only the rights that came through the 
     [403, 'POST /sources', {}],
     [403, 'GET /kith/addresses', {}],
     [403, 'GET /blog.git/info/refs', {}],
-    [200, 'GET /kith/addresses', { app: null }],
-    [200, 'GET /kith/tokens', { app: null }],
-    [403, 'GET /kith/tokens', { app: null, scopes: ['read'] }],
-    [403, 'DELETE /kith/upgrade/key', { app: null }],
-    [403, 'GET /kith/tokens', { isAdmin: false }],
+    [200, 'GET /kith/addresses', { isAdmin: true, app: null }],
+    [200, 'GET /kith/tokens', { isAdmin: true, app: null }],
+    [403, 'GET /kith/tokens', { isAdmin: true, app: null, scopes: ['read'] }],
+    [403, 'DELETE /kith/upgrade/key', { isAdmin: true, app: null }],
+    [403, 'GET /kith/tokens', {}],
     [403, 'POST /kith/sign-ins', { isAdmin: true, scopes: ['read'] }],
     [403, 'GET /apps/any/config-vars', { isAdmin: true, scopes: ['read'] }],
     [200, 'GET /apps/blog/config-vars', { isAdmin: true }],
@@ -60,7 +66,7 @@ test('at a site, a user of the office has only the rights that came through the 
     far.destroy();
   }
   expect(roleOf(localPeer.view(), 'office:bob')).toBe('admin');
-  await open({ ...USER, isAdmin: false });
+  await open(USER);
   expect(roleOf(localPeer.view(), 'office:bob')).toBe('collaborator');
   expect(permissionsOn(officeCaller(USER, till), mustFindApp(localPeer.view(), 'blog'))).toEqual([]);
   await expect(open(USER, appId(8))).rejects.toThrow('does not have this app');

@@ -32,8 +32,7 @@ export function serveTunnels(api: Api, serverFor: (caller: Caller) => Server): v
       );
     open.add(closed);
     const caller = officeCaller(user, app);
-    const isAdmin = app === null || user.isAdmin;
-    if (isAdmin !== undefined) await recordRole(api, caller, isAdmin);
+    await recordRole(api, caller, user.isAdmin);
     return {
       reply: TUNNEL_REPLY,
       async stream(channel) {

@@ -16,7 +16,7 @@ const SURROUNDINGS = /^\/(?:kith\/(?:peers|cluster|backup-schedules|running-back
 export function officeCaller(from: OfficeUser, app: AppId | null): Caller {
   const scopes = SCOPES.filter((scope) => from.scopes.includes(scope));
   const caller = { user: OFFICE_PREFIX + from.user, token: null, scopes };
-  if ((from.isAdmin ?? app === null) && scopes.includes('global')) {
+  if (from.isAdmin && scopes.includes('global')) {
     const names = [from.app, from.appName].flatMap((name) => (name && app ? [[name, app] as const] : []));
     return { ...caller, role: 'admin', officeApps: new Map(names) };
   }
@@ -33,6 +33,6 @@ export function mustBeOpenToOffice({ role }: Caller, { method, path, scope }: En
   const isOfApp = OF_AN_APP.test(path) || (method === 'GET' && SURROUNDINGS.test(path));
   if (role === 'admin' || (isOfApp && scope !== 'global')) return;
   throw new PlatformError('forbidden', 'At a site, only an admin of the office can do this', {
-    hint: 'Their token needs the scope global, and the office needs Kith 0.9.0 or later',
+    hint: 'Their token needs the scope global',
   });
 }

@@ -8,8 +8,7 @@ const officeUser = z.object({
   /** The app's id at the office. Null for an admin who names none of its apps. */
   app: z.string().max(100).nullable(),
   appName: z.string().max(100).optional(),
-  /** An older office does not say. */
-  isAdmin: z.boolean().optional(),
+  isAdmin: z.boolean(),
   permissions: words,
   scopes: words,
 });
