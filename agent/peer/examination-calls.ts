@@ -69,7 +69,7 @@ export function serveExaminations(mesh: Pick<Mesh, 'serve'>, examine: Examine): 
   });
 }
 
-/** Runs health checks on all hosts. Omits peers that time out or whose version lacks the service. */
+/** Runs health checks on all hosts. Omits peers that time out. */
 export async function examineAll(
   mesh: Pick<Mesh, 'open' | 'nameOf' | 'self'>,
   others: readonly PeerId[],

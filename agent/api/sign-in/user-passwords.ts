@@ -140,7 +140,7 @@ export class UserPasswords {
   async #report(budgets: readonly Budget[]): Promise<void> {
     const { peers } = this.#parts;
     if (peers === undefined) return;
-    // Older and unreachable peers miss the report.
+    // Unreachable peers miss the report.
     await Promise.allSettled(
       peers
         .others()

@@ -17,7 +17,7 @@ const READ_BYTES = 256 * 1024;
  * remote side.
  */
 export class Channel extends TwoWayStream {
-  /** That of its connection. Null if the other side's agent is too old to answer pings. */
+  /** That of its connection. Null unless the channel is open to a service. */
   linkPace: LinkPace | null = null;
   readonly #flow: Flow;
   readonly #received: Uint8Array[] = [];

@@ -20,8 +20,8 @@ import { PROTOCOL } from './protocols.ts';
 import { readAll } from './read-all.ts';
 
 const REQUEST_BYTES_MAX = 4 * 1024;
-/** An older agent responds with the whole ledger. 100,000 ops take about 75 MB. */
-const ANSWER_BYTES_MAX = 256 * 1024 * 1024;
+/** Far more than members, keys and a short ledger take. A long ledger is streamed. */
+const ANSWER_BYTES_MAX = 16 * 1024 * 1024;
 const REQUEST_MS = 10_000;
 
 const requestShape = z.object({

@@ -34,7 +34,7 @@ export type CatchUpParts = {
   readonly log: Logger;
 };
 
-/** Returns false if the peer did not take the offer, usually because its agent is too old. */
+/** Returns false if the peer did not take the offer. */
 export function offerOps(mesh: AskingMesh, peer: PeerId, ops: number): Promise<boolean> {
   return resolves(askPeer(mesh, peer, offerService, { ops }, { withinMs: OFFER_MS }));
 }

@@ -58,7 +58,7 @@ export class AddressChecker {
     return { obstacle: obstacle ?? (isAnswered === null ? 'helper-failed' : null), isAnswered };
   }
 
-  /** Checks on this host and on the others. Omits peers that time out or whose version lacks the service. */
+  /** Checks on this host and on the others. Omits peers that time out. */
   async checkEverywhere(address: string, others: readonly PeerId[]): Promise<readonly AddressCheck[]> {
     const { mesh } = this.#parts;
     const answers = await Promise.allSettled(

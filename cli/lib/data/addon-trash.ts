@@ -10,10 +10,6 @@ import { addonPath, untilProvisioned, WAIT_MS } from './addons.ts';
 
 const PATH = '/kith/addon-trash';
 
-export function trashPath(addon: string): `/kith/addon-trash/${string}` {
-  return `${PATH}/${encodeURIComponent(addon)}`;
-}
-
 /** Lists destroyed add-ons whose data is still kept. */
 export function listTrash(api: Client): Promise<readonly TrashedAddonResource[]> {
   return api.get(PATH);
@@ -26,7 +22,7 @@ export async function restoreTrashed(
   flags: Readonly<Partial<Record<'app' | 'as' | 'confirm', string | undefined>>>,
 ): Promise<void> {
   const made = await screen.progress(`Restoring ${screen.paintErr.cyan(name)}`, async () => {
-    const addon = await api.post(`${trashPath(name)}/actions/restore`, {
+    const addon = await api.post(`${PATH}/${encodeURIComponent(name)}/actions/restore`, {
       ...(flags.app === undefined ? {} : { app: flags.app }),
       ...(flags.as === undefined ? {} : { attachment: { name: flags.as } }),
       ...(flags.confirm === undefined ? {} : { confirm: flags.confirm }),

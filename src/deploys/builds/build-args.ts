@@ -5,7 +5,7 @@
 import type { Dockerfile } from './dockerfile.ts';
 
 /** The config var that lists the config vars to pass. Without it, a strict build passes all, and another build none. */
-export const ARGS_SETTING = 'KITH_BUILD_ARGS';
+const ARGS_SETTING = 'KITH_BUILD_ARGS';
 /** A shorter value is not a secret, and hiding it would garble the output. */
 const SECRET_CHARS_MIN = 4;
 /** The builder sets these for its own host and steps, where a dyno's value would be wrong. They must be listed. */

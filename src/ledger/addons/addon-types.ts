@@ -116,8 +116,7 @@ export type AddonBody =
       /** True if the data was discarded, and false once a backup has replaced it. */
       readonly isLost?: boolean;
       /**
-       * Makes this the dump of a live add-on from before a restore. `addon` is then the id of the copy. No add-on has that
-       * id, so an older agent ignores the op.
+       * Makes this the dump of a live add-on from before a restore. `addon` is then the id of the copy. No add-on has that id.
        */
       readonly replaced?: AddonId;
     };

@@ -79,7 +79,7 @@ export function addonDuties(view: View): readonly Duty[] {
   for (const addon of doubtful.size === 0 ? [] : allAddons(apps)) {
     if (doubtful.get(addon.id)?.some(({ config }) => !isCurrent(addon, config))) due.add(addon.id);
   }
-  // A full disk must not keep a stolen password valid. Older agents would disagree on who has the duty.
+  // A full disk must not keep a stolen password valid.
   return [...due].map((key) => ({ kind: 'addon', key, ...(mayReplace(view) && { needsDisk: true }) }));
 }
 

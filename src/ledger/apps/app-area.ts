@@ -17,10 +17,8 @@ export const appArea: Area<AppBody, AppCommand> = {
       home: ({ app, name }, view) => (name !== undefined && name !== view.apps.get(app)?.name ? name : app),
       decide: updateApp,
     },
-    // A home peer on an older version would drop the values.
     'app.given': { home: anywhere, decide: setGiven },
     'app.destroy': { home: atApp, decide: destroyApp },
-    // A home peer on an older version would not know this command.
     'project.destroy': { home: anywhere, decide: destroyProject },
     // Both take turns with the creation of an app of that name.
     'app.restore': { home: ({ apps }) => apps[0]?.name ?? null, decide: restoreApps },

@@ -51,7 +51,7 @@ export type AppBody =
       readonly name: AppName;
       readonly owner: UserEmail;
       readonly request: string | null;
-      /** Makes `on` the default of the routing rule `compression`. Older agents ignore it, and compress nothing. */
+      /** See `COMPRESSION_MARK`. */
       readonly compresses?: true;
       /** See `hasNamedStack`. */
       readonly namesStack?: true;

@@ -12,7 +12,7 @@ import { slugOn } from '../releases/variants.ts';
 export type StackImage = { readonly id: BlobId; readonly bytes: number };
 type StackedSlug = Pick<SlugRef, 'stack' | 'layers' | 'format'>;
 
-/** The image that built the slug, if the slug lists it. Older agents run the slug on it. */
+/** The image that built the slug, if the slug lists it. */
 export function builtOn({ stack, layers, format }: StackedSlug): StackImage | undefined {
   return format !== 'image' && isOwnStack(stack) ? layers?.[0] : undefined;
 }

@@ -15,12 +15,10 @@ export type ContainerRules = ContainerSettings & {
   /** The slug's `webPort`, for `web`. */
   readonly webPort?: number;
   readonly mayBeRoot: boolean;
-  /** The app is open or in a shared network. */
-  readonly isNetworked?: true;
   readonly privileges?: readonly Privilege[];
 };
 
-/** Null for a slug, and for an image from a Dockerfile that runs as it does on agents of every version. */
+/** Null for a slug, and for an image from a Dockerfile that needs no rules of its own. */
 export function containerRulesOf(app: App, type: string, slug: SlugRef): ContainerRules | null {
   if (slug.format !== 'image') return null;
   const isPulled = slugFor(slug, type).origin !== undefined;
@@ -41,7 +39,6 @@ export function containerRulesOf(app: App, type: string, slug: SlugRef): Contain
     isPulled,
     ...(webPort !== undefined && { webPort }),
     mayBeRoot: sources.some(({ mayBeRoot }) => mayBeRoot),
-    ...(app.group?.isOpen === true || app.group?.networks !== undefined ? { isNetworked: true } : {}),
     ...(privileges && { privileges }),
   };
 }

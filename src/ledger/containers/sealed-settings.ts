@@ -9,8 +9,3 @@ export function settingReferences({ containers, checks }: App): readonly string[
     .map((check) => (check !== 'off' && check.probe?.tag === 'command' ? [check.probe.command].flat() : []));
   return [...entrypoints, ...probes].filter(isSealed).flat().flatMap(referencesIn);
 }
-
-export function hasSealedWords(app: App): boolean {
-  const commands = Object.values(app.recent.slugs[0]?.slug.processTypes ?? {});
-  return commands.some(isSealed) || settingReferences(app).length > 0;
-}

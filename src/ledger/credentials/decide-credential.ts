@@ -65,7 +65,7 @@ function firstRoleDraft({ state }: Fold, user: UserEmail, role: Role): OpDraft {
   return { parents: headsOf(state.access.users.get(user)), body: { kind: 'user.set', user, role } };
 }
 
-/** A session is an ordinary token, so older agents accept it too. */
+/** A session is an ordinary token. */
 export function startSession(fold: Fold, command: CommandOf<'session.start'>): readonly OpDraft[] {
   const { proven, token, hash, description, expiresAt } = command;
   const { user, id: session } = mustStillBeValid(fold, proven);

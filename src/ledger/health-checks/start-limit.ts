@@ -1,6 +1,6 @@
 import type { HealthCheck } from './check-types.ts';
 
-/** Begins the `lastEnd` of a dyno that was never up, or its `checkProblem` if it keeps running. Clients below 0.24.0 know it only by this text. */
+/** Begins the `lastEnd` of a dyno that was never up, or its `checkProblem` if it keeps running. */
 export const NEVER_PASSED = 'never passed its health check';
 
 /** Roughly how long a new dyno may take to pass these checks; 0 without checks. */

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import type { BlobId } from '../../ids.ts';
 import type { SlugImage, SlugRef } from './release-types.ts';
 
-/** The `arch` of a slug with several images. No host has it, so agents that ignore `images` never run such a slug. */
+/** The `arch` of a slug with several images. No host has it. */
 export const PER_TYPE_ARCH = 'per-type';
 
 /** The slug with only the image that a process type runs. Other types get the main image. */

@@ -15,7 +15,6 @@ export const repositoryArea: Area<RepositoryBody, RepositoryCommand> = {
     'repository.ask': foldRepository,
     'repository.report': foldRepository,
   },
-  // No home peer: the app's home may run an older agent that does not know these commands.
   commands: {
     'repository.set': { home: anywhere, decide: setRepository },
     'repository.update': { home: anywhere, decide: updateRepository },

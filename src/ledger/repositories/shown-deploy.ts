@@ -8,7 +8,7 @@ import { servesWithErrors } from '../outcomes/is-undeployed.ts';
 
 const REPLACED = 'Replaced before it was live';
 
-/** Older clients know only these statuses, and keep waiting while it is `building`. */
+/** Clients keep waiting while the status is `building`. */
 const STATUSES: Readonly<Record<Outcome['state'], DeployStatus>> = {
   pending: 'building',
   live: 'deployed',

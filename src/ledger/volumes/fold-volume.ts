@@ -45,7 +45,7 @@ export type VolumeState = {
   readonly succession: Succession;
   readonly home?: Register<Home>;
   readonly silence: Register<boolean>;
-  /** The moves that are only for older agents. Each has the copy that it left, if that was by a switch. */
+  /** The moves that repeat a change of primary. Each has the copy that it left, if that was by a switch. */
   readonly echoes: Register<string | null>;
   readonly destroyed: boolean;
   /** The copies that its destroy ops name. */

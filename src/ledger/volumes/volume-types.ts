@@ -79,7 +79,7 @@ export type VolumeBody =
       readonly handover?: Handover | undefined;
       /** Only for the timeline: `recovery`, or the roles' cause in an echo. */
       readonly cause?: string | undefined;
-      /** Repeats a change of primary for agents that know no roles, so that they never discard its copy. */
+      /** Repeats a change of primary, for the timeline and the volume's succession. */
       readonly isEcho?: true | undefined;
     }
   /** Confirms that the volume's peer has this copy on disk. Repeated for each step of a recovery. */

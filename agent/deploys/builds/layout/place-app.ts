@@ -1,7 +1,7 @@
 /*
  * Buildpacks and processes always see the app's folder as their home. A folder that needs nothing else becomes the slug.
- * Otherwise the slug is the whole repository, and its profile moves each process into the folder. So agents of any
- * version, and exports, run it like any other slug.
+ * Otherwise the slug is the whole repository, and its profile moves each process into the folder. So agents
+ * and exports run it like any other slug.
  */
 import { mkdir, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';

@@ -1,4 +1,4 @@
-"""Makes gunicorn give chunked bodies a length. It is loaded only in exports, and where a router is too old to do that."""
+"""Makes gunicorn give chunked bodies a length. It is loaded only in exports, which have no router."""
 import pathlib
 import shutil
 import tempfile

@@ -49,8 +49,7 @@ export async function* streamLog(
         // Record the position before yielding, in case the consumer stops reading.
         lastId = events.at(-1)?.id ?? lastId;
         tries = 0;
-        // Older peers split a line at its carriage returns.
-        yield events.map(({ lines }) => lines.join('\r'));
+        yield events.flatMap(({ lines }) => lines);
       }
       if (!query.tail) return;
       retryMs = parser.retryMs ?? RETRY_MS_DEFAULT;
