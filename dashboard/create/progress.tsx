@@ -124,10 +124,7 @@ function Headline(install: InstallResource): VNode {
   );
 }
 
-function Warnings(install: InstallResource): VNode | null {
-  const isInHeadline = (text: string): boolean =>
-    install.status === 'succeeded' && install.errors !== undefined && text.includes(' answers with errors: ');
-  const warnings = install.warnings.filter((text) => !isInHeadline(text));
+function Warnings({ warnings }: InstallResource): VNode | null {
   if (warnings.length === 0) return null;
   return (
     <Notice tone="warning" message={counted(warnings.length, 'warning')}>

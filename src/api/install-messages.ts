@@ -21,8 +21,12 @@ export type Results = {
   readonly upgrade: null;
 };
 
+/** `errors`: a release runs, but answers with errors. */
+export type WarningTopic = 'errors' | undefined;
+
 export type OrderEvent =
-  | { readonly tag: 'output' | 'warning'; readonly text: string }
+  | { readonly tag: 'output'; readonly text: string }
+  | { readonly tag: 'warning'; readonly text: string; readonly topic?: WarningTopic }
   | { readonly tag: 'revision'; readonly id: string }
   | { readonly tag: 'question'; readonly question: InstallQuestion };
 

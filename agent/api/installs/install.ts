@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { InstallOrder, OrderEvent } from '../../../src/api/install-messages.ts';
+import type { InstallOrder, OrderEvent, WarningTopic } from '../../../src/api/install-messages.ts';
 import type {
   InstallAction,
   InstallResource,
@@ -21,7 +21,7 @@ export class Install {
   readonly #action: InstallAction | undefined;
   readonly #createdAt = new Date().toISOString();
   readonly #stopped = new AbortController();
-  readonly #warnings = new Set<string>();
+  readonly #warnings = new Map<string, WarningTopic>();
   #state: InstallState = { status: 'running' };
   #output = '';
   #revision: string | null = null;
@@ -43,6 +43,7 @@ export class Install {
 
   get resource(): InstallResource {
     const { id, name } = this;
+    const saysErrors = this.#state.status === 'succeeded' && this.#state.errors !== undefined;
     return {
       id,
       name,
@@ -50,7 +51,9 @@ export class Install {
       ...(this.#revision !== null && { revision: this.#revision }),
       created_at: this.#createdAt,
       ...this.#state,
-      warnings: [...this.#warnings],
+      warnings: [...this.#warnings].flatMap(([text, topic]) =>
+        saysErrors && topic === 'errors' ? [] : text,
+      ),
       output: this.#output,
     };
   }
@@ -59,7 +62,8 @@ export class Install {
   async run(order: InstallOrder, workDir: string, signal: AbortSignal): Promise<InstallState> {
     const onEvent = (event: OrderEvent): void => {
       if (event.tag === 'output') this.#output = (this.#output + event.text).slice(-TEXT_CHARS_MAX);
-      if (event.tag === 'warning' && this.#warnings.size < WARNINGS_MAX) this.#warnings.add(event.text);
+      if (event.tag === 'warning' && this.#warnings.size < WARNINGS_MAX)
+        this.#warnings.set(event.text, event.topic);
       if (event.tag === 'revision') this.#revision = event.id;
       if (event.tag === 'question') this.#state = { status: 'asking', question: event.question };
     };

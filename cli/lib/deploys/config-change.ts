@@ -5,7 +5,7 @@ import { poll } from '../api/poll.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import type { UpdateProgress } from '../print/screen.ts';
-import { explainVerdict, warnOf } from './push/wait-for-release.ts';
+import { warnOfVerdict } from './push/wait-for-release.ts';
 import { newestReleases } from './releases.ts';
 import { warnOfFailure, warnOfUnusedVars } from './serving-release.ts';
 import { configStateOf, type ConfigState } from '../../../src/api/deploys/config-in-use.ts';
@@ -138,7 +138,7 @@ async function tell(context: Context, { tag, release }: Fate, isStandIn: boolean
       return warnOfFailure(screen, release);
     case 'failed':
       screen.warn('The change is saved, but it is not in use');
-      return warnOf(context, await explainVerdict(context, { tag, release }));
+      return warnOfVerdict(context, { tag, release });
     case 'pending':
       return screen.note(
         status === 'pending'

@@ -27,7 +27,7 @@ export function warnOfFailure(screen: Screen, release: ReleaseResource | undefin
   const [label, { reason }] = [releaseName(screen, release), outcome];
   if (fallback !== undefined) screen.warn(describeFallback(release).join('\n'));
   else if (hasErrors(outcome))
-    screen.warn(describeErrors(app.name, label, reason, canary !== undefined).join('\n'));
+    screen.warn(describeErrors(app.name, label, reason, canary !== undefined).join('\n'), 'errors');
   else screen.warn(`${label} is not live: ${reason}`);
 }
 

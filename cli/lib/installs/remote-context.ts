@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Readable, Writable } from 'node:stream';
-import type { OrderEvent, UserOrder } from '../../../src/api/install-messages.ts';
+import type { OrderEvent, UserOrder, WarningTopic } from '../../../src/api/install-messages.ts';
 import type { InstallQuestion } from '../../../src/api/install.ts';
 import { CliError } from '../line/cli-error.ts';
 import { Context } from '../line/context.ts';
@@ -32,8 +32,8 @@ function worldOf(order: UserOrder): World {
       done();
     },
   });
-  const warn = (text: string): void =>
-    report({ tag: 'warning', text: shownText(text, order).slice(0, WARNING_CHARS_MAX) });
+  const warn = (text: string, topic?: WarningTopic): void =>
+    report({ tag: 'warning', text: shownText(text, order).slice(0, WARNING_CHARS_MAX), topic });
   return {
     env: process.env,
     cwd: order.dir,

@@ -1,4 +1,5 @@
 import type { Readable, Writable } from 'node:stream';
+import type { WarningTopic } from '../../../src/api/install-messages.ts';
 import type { InstallQuestion } from '../../../src/api/install.ts';
 
 export type InputStream = Readable & { isTTY?: boolean; setRawMode?: (isRaw: boolean) => unknown };
@@ -22,7 +23,7 @@ export type World = {
     readonly ask: (question: InstallQuestion) => Promise<boolean>;
     /** Names the revision of a project that the run has begun to apply. */
     readonly noteRevision?: (id: string) => void;
-    readonly warn: (text: string) => void;
+    readonly warn: (text: string, topic?: WarningTopic) => void;
   };
 };
 

@@ -1,6 +1,7 @@
 import { paintFor, toTerminal, type Paint } from './paint.ts';
 import { cut, renderTable } from './table.ts';
 import type { World } from '../line/world.ts';
+import type { WarningTopic } from '../../../src/api/install-messages.ts';
 import { nameApp } from '../../../src/lib/text/name-app.ts';
 import { nameHost, nameSite } from '../../../src/lib/text/name-site.ts';
 
@@ -123,8 +124,8 @@ export class Screen {
     for (const line of lines) this.#world.stderr.write(`    ${toTerminal(line)}\n`);
   }
 
-  warn(text: string): void {
-    this.#world.remoteUser?.warn(this.completed(text));
+  warn(text: string, topic?: WarningTopic): void {
+    this.#world.remoteUser?.warn(this.completed(text), topic);
     const arrow = this.paintErr.yellow(' ›');
     for (const line of text.split('\n')) this.note(`${arrow}   ${this.paintErr.yellow('Warning:')} ${line}`);
   }

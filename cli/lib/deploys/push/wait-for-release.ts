@@ -14,6 +14,7 @@ import {
   type Verdict,
 } from '../../../../src/api/deploys/verdict.ts';
 import { describeMigration } from '../../../../src/api/deploys/launch.ts';
+import type { WarningTopic } from '../../../../src/api/install-messages.ts';
 import { hasErrors } from '../../../../src/ledger/outcomes/has-errors.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
@@ -64,7 +65,7 @@ export async function waitForRelease(
   }
   if (verdict.tag === 'done') await waitForStandby(context, verdict.release);
   else if (mustBeLive(verdict)) throw await explainVerdict(context, verdict);
-  else warnOf(context, await explainVerdict(context, verdict));
+  else await warnOfVerdict(context, verdict);
   if (verdict.release.warning !== undefined) screen.warn(describeWarning(verdict.release).join('\n'));
   return verdict.release;
 }
@@ -137,8 +138,14 @@ export async function explainVerdict({ api, screen }: Context, verdict: Verdict)
   return new CliError(message, { hint: [...hints, ...stayed, ...cure].join('\n') });
 }
 
-export function warnOf({ screen }: Context, { message, hint }: CliError): void {
-  screen.warn(hint === undefined ? message : `${message}\n${hint}`);
+export async function warnOfVerdict(context: Context, verdict: Verdict): Promise<void> {
+  const { outcome, fallback } = verdict.release;
+  const servesErrors = verdict.tag === 'failed' && fallback === undefined && hasErrors(outcome);
+  warnOf(context, await explainVerdict(context, verdict), servesErrors ? 'errors' : undefined);
+}
+
+export function warnOf({ screen }: Context, { message, hint }: CliError, topic?: WarningTopic): void {
+  screen.warn(hint === undefined ? message : `${message}\n${hint}`, topic);
 }
 
 /** The last line of a command that has made a release. */
