@@ -111,6 +111,7 @@ test.each(['logs', 'ps', 'ps --all'])(
     });
     for (const path of ['/apps', '/apps/blog/dynos', '/apps/blog/formation', '/kith/apps/blog/unplaced'])
       stub.on(`GET ${path}`, []);
+    stub.on('GET /kith/apps/blog/crashes', []);
     const before = await runKith(line.split(' '), { env: envOf(stub) });
     stub.on('GET /kith/peers', [
       { name: 'office', state: 'alive' },
