@@ -375,7 +375,10 @@ test('the window opens by UTC on a host whose TZ is empty', () => {
 
 test('local changes show until the next release, which keeps what it does not name', async () => {
   const office = newOffice();
-  const site = await liveSite(office);
+  const site = new TestSite();
+  let retries = 0;
+  const retry = () => site.send({ ...orderOf(office), retries: retries++ }).until('live');
+  await retry();
   const local = site.app.id;
   site.run({ type: 'config.patch', app: local, config: { PRINTER: sealed('usb') } });
   site.run({ type: 'routing.set', app: local, changes: { allow: 'home' } });
@@ -387,12 +390,12 @@ test('local changes show until the next release, which keeps what it does not na
   for (const change of changes) {
     site.run(change);
     expect(site.report).toMatchObject({ state: 'changed', running: null });
-    await site.send(orderOf(office)).until('live');
+    await retry();
   }
   expect([site.config, site.app.routing.get('allow')]).toEqual([{ MODE: 'old', PRINTER: 'usb' }, 'home']);
   site.run({ type: 'app.destroy', app: local });
   expect(site.report?.state).toBe('changed');
-  await site.send(orderOf(office)).until('live');
+  await retry();
 });
 
 test('an order leaves a local app with the same name and id alone', async () => {
@@ -489,6 +492,7 @@ test("an empty volume does not take the place of an adopted app's", async () => 
 
 test("a site follows its office's check-releases", async () => {
   const site = new TestSite();
+  site.run({ type: 'settings.set', changes: { 'check-releases': false } });
   for (const checks of [true, false]) {
     site.terms = { checks };
     await site.send(orderOf(newOffice())).until('live');
