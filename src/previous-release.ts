@@ -2,8 +2,6 @@
  * All that this version sends, writes or does only for Kith 0.24.0. Once `OLDEST_FORMAT` rises above 23, delete this
  * file and whatever the type checker then reports.
  */
-import type { Bid } from './dynos/leases/lease.ts';
-import type { Mount } from './dynos/leases/volume-lease.ts';
 import type { VolumeId } from './ids.ts';
 import { FORMAT_WITH_SAFE_DEFAULTS } from './ledger/format.ts';
 import { RULES } from './ledger/settings/setting-types.ts';
@@ -95,7 +93,9 @@ export const UNUSED_RESTORE_FIELDS = { unowned: 0, blocked: 0, firstBlocked: nul
  * Under roles from before format 17, 0.24.0 asks the majority for a volume's lease. Voters must refuse a copy that has
  * been replaced, or its writer would go on beside the next one. Null for the bid of a singleton.
  */
-export function mountOfMajorityBid({ dyno }: Pick<Bid, 'dyno'>): Mount | null {
+export function mountOfMajorityBid(
+  dyno: string,
+): { readonly volume: VolumeId; readonly copy: string } | null {
   const [volume, copy] = dyno.split('.');
   return copy === undefined ? null : { volume: volume as VolumeId, copy };
 }

@@ -90,10 +90,7 @@ test("only reference pages name Kith's versions and formats", () => {
   const found = pages
     .filter((page) => page.startsWith('docs/') && !reference.test(page))
     .flatMap((page) => [...prose(read(page)).matchAll(version)].map(([text]) => `${page}: ${text}`));
-  expect(
-    found,
-    'Move these to docs/reference/upgrades.md, or to "Older agents" in docs/internals/formats.md',
-  ).toEqual([]);
+  expect(found, 'Move these to docs/reference/upgrades.md').toEqual([]);
 });
 
 test('every command that a page tells people to type exists', () => {

@@ -86,7 +86,7 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/deploys/stack/stack-builder.ts': 'replaceFileSync',
     'agent/hosts/upgrades/follow-upgrades.ts': 'updateChoice',
     'agent/hosts/upgrades/supervisor.ts': 'updateChoice; updateChoice',
-    'agent/hosts/upgrades/trial.ts': 'updateChoice; updateChoice',
+    'agent/hosts/upgrades/trial.ts': 'updateChoice; updateChoice; updateChoice',
     'agent/data/lib/folder-ages.ts': 'await replaceFile',
     'cli/lib/hosts/service/program-files.ts': 'await replaceFolder',
     'cli/lib/hosts/service/service-data.ts': 'await moveDurably; await syncFileSystem',

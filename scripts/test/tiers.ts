@@ -54,8 +54,8 @@ const CI = [
   // Most of these wait for a real router's timers.
   'network/router/{activity,buffering,ciphers,closing,codes,endings,entrance,http2,large-bodies,limits,links,make-way,near}',
   'network/router/{ports,process,published,queues,replacements,reuse,service-dns,shortcut,streaming,stress,succession,tls,wire}',
-  'sim/{backups,belonging,canaries,error-watch,failover,groups,health,journals,lived-in,older-home,pledges}',
-  'sim/busy-starts',
+  'sim/{backups,belonging,canaries,error-watch,failover,groups,health,journals,lived-in,pledges}',
+  'sim/{busy-starts,formats}',
   'sim/{fallbacks,last-word,long-starts,owner,policy,published-ports,registry,seeds,sim,slug-waits,stalled-agents,stalls,upgrade-steps,upgrades}',
   'sites/apps/follow-orders',
   'hosts/snapshots/snapshots',

@@ -1,7 +1,7 @@
 import { lacksDefaults } from '../../../src/deploys/builds/precedents.ts';
 import { NoVariant } from '../../../src/deploys/variants/no-variant.ts';
 import { readAppFile, WORKERS_SCRIPT } from './app-tree.ts';
-import type { SlugJob } from './make-slug.ts';
+import type { SlugJob } from './slug-job.ts';
 import { setMissingConfig, type SetUpPeer } from './set-up-app.ts';
 
 /** The bundled scripts that may choose several workers without being asked have this line. */

@@ -20,7 +20,6 @@ import { mountPaths } from '../../../src/ledger/volumes/shares.ts';
 import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import { shownUrl } from '../../../src/lib/names/secret-url.ts';
 import { visibleText } from '../../../src/lib/text/visible-text.ts';
-import type { BuildRequest } from '../../../src/interfaces/builds.ts';
 import { bufferingWish, defaultsMark, readAppFile } from './app-tree.ts';
 import type { BuildEngine } from './sandbox/build-engine.ts';
 import { stackOf, type BuildStackParts } from './build-stack.ts';
@@ -42,6 +41,7 @@ import { NoVariant } from '../../../src/deploys/variants/no-variant.ts';
 import { latestSlugs } from '../../../src/ledger/reach.ts';
 import type { Part } from '../lib/image-layers.ts';
 import { firstFew } from '../../../src/lib/text/first-few.ts';
+import type { SlugJob } from './slug-job.ts';
 
 /** Dependencies shared by all builds on this peer. */
 export type SlugParts = LayerParts &
@@ -54,17 +54,6 @@ export type SlugParts = LayerParts &
     /** The file that maps image layer hashes to blobs. */
     readonly imageRecord: string;
   };
-
-export type SlugJob = {
-  readonly request: BuildRequest;
-  readonly app: App;
-  readonly workDir: string;
-  readonly cacheDir: string;
-  readonly print: (line: string) => void;
-  readonly signal: AbortSignal;
-  /** The slug that this build repeats for another architecture. Such a build changes nothing in the ledger. */
-  readonly variantOf?: SlugRef;
-};
 
 /** Longer than any default command, and short enough for a variable. */
 const COMMAND_CHARS_MAX = 1_000;

@@ -82,7 +82,7 @@ export async function releaseSlug(
       name: app.name,
       web_url: parts.webUrl(app),
       local_url: parts.localUrl?.(app) ?? undefined,
-      best_url: parts.bestUrl?.(app),
+      best_url: parts.bestUrl?.(app) ?? parts.webUrl(app),
     };
     print(`       The app's address is ${urlToOpen(urls)}`);
     for (const line of otherUrlLines(urls)) print(`       ${line}`);

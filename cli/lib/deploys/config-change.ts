@@ -8,7 +8,7 @@ import type { UpdateProgress } from '../print/screen.ts';
 import { warnOfVerdict } from './push/wait-for-release.ts';
 import { newestReleases } from './releases.ts';
 import { warnOfFailure, warnOfUnusedVars } from './serving-release.ts';
-import { configStateOf, type ConfigState } from '../../../src/api/deploys/config-in-use.ts';
+import { configStateOf, type ConfigState } from '../../../src/api/deploys/config-state.ts';
 import { saidConfigState } from '../../../src/previous-release.ts';
 
 const WAIT_MS = 15 * 60_000;

@@ -1,6 +1,5 @@
 import { realName } from '../../lib/settings/dotted-names.ts';
 import type { ConfigVars } from '../config-vars.ts';
-import type { ReleaseResource } from './release.ts';
 
 export type UnusedChange = { readonly name: string; readonly change: 'set' | 'removed' };
 
@@ -12,23 +11,6 @@ export type ConfigInUseResource = {
   /** The changes of the app's config vars that neither this release nor a canary has. */
   readonly unused: readonly UnusedChange[];
 };
-
-/** Whether dynos run with a release's config vars. `idle`: none is scaled up. `canary`: only the canary's do. */
-export type ConfigState = 'pending' | 'used' | 'failed' | 'idle' | 'canary' | 'no_code';
-
-export function configStateOf(release: ReleaseResource): ConfigState {
-  const { slug, status, canary, outcome, current, never_served: neverServed } = release;
-  if (slug === null) return 'no_code';
-  if (status === 'pending' || status === 'failed') return status;
-  if (canary !== undefined && outcome?.state !== 'failed') return 'canary';
-  if (!outcome || outcome.state === 'live') return 'used';
-  // Web works with the change, although another type does not.
-  if (outcome.state === 'failed')
-    return current && !neverServed && outcome.cause !== 'unplaced' && release.fallback?.state !== 'unsafe'
-      ? 'used'
-      : 'failed';
-  return outcome.state === 'idle' ? 'idle' : 'pending';
-}
 
 export function unusedChanges(latest: ConfigVars, running: readonly ConfigVars[]): readonly UnusedChange[] {
   const names = new Set([latest, ...running].flatMap((vars) => Object.keys(vars)));

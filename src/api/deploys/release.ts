@@ -20,7 +20,7 @@ import { isUndeployed } from '../../ledger/outcomes/is-undeployed.ts';
 import { holdOf, standingOf } from '../../ledger/outcomes/standing.ts';
 import { servesInstead } from '../../ledger/outcomes/fallback.ts';
 import { STRICT_OFFICE } from '../../previous-release.ts';
-import { configStateOf, type ConfigState } from './config-in-use.ts';
+import { configStateOf, type ConfigState } from './config-state.ts';
 
 export type ReleaseResource = {
   readonly id: string;

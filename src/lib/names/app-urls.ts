@@ -19,7 +19,7 @@ export function defaultUrl({ web_url, local_url }: AppUrls): string {
 
 /** The cluster uses `APP.local`, but the responding host has no local network, or another device has the name. */
 export function isUnannounced({ name, best_url, local_url }: AppUrls): boolean {
-  return local_url === undefined && best_url !== undefined && new URL(best_url).hostname === `${name}.local`;
+  return local_url === undefined && new URL(best_url).hostname === `${name}.local`;
 }
 
 export function isOnlyForHosts(url: string): boolean {

@@ -14,7 +14,7 @@ export function followElectorate({ state, now }: Work): void {
 
 /** Votes on a request. Only a new token is stored, so renewals cost no write. */
 export function answerAsk({ state, effects, now }: Work, ask: LeaseAsk): LeaseVote {
-  const mount = mountOfMajorityBid(ask);
+  const mount = mountOfMajorityBid(ask.dyno);
   const { voter, vote } =
     mount !== null && isReplaced(state.fold, mount)
       ? { voter: state.voter, vote: 'taken' as const }

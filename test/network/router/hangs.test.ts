@@ -53,7 +53,7 @@ test('a stopped router is replaced, and the log says why', async () => {
 
   const lines: unknown[] = [];
   const watch = new HangWatch(router.dir, pino({}, { write: (line) => lines.push(JSON.parse(line)) }));
-  watch.follow({ ...found, processes: [] });
+  watch.follow({ ...found, processes: 1 });
   process.kill(found.pid, 'SIGSTOP');
   await eventually(() => readFileSync(`/proc/${found.pid}/status`, 'utf8').includes('(stopped)'));
   for (let ms = 0; ms < HUNG_MS; ms += LOOK_MS) watch.look();

@@ -94,7 +94,6 @@ test("a worker in its host's network is at its floating address, or else at its 
 
 test('shows a local name first, unless the host does not announce it', () => {
   expect([urlToOpen(URLS), ...otherUrlLines(URLS)]).toEqual([URLS.local_url, `On a host: ${URLS.web_url}`]);
-  expect(urlToOpen({ ...URLS, best_url: undefined })).toBe(URLS.local_url);
   expect(urlToOpen({ ...URLS, local_url: undefined })).toBe(URLS.web_url);
 });
 

@@ -5,7 +5,8 @@ import { pipeline } from 'node:stream/promises';
 import { mayGetVariants } from '../../../../src/deploys/variants/plan-variants.ts';
 import type { BlobId } from '../../../../src/ids.ts';
 import type { Recipe } from '../../../../src/ledger/releases/release-types.ts';
-import type { makeSlug, SlugJob, SlugParts } from '../make-slug.ts';
+import type { makeSlug, SlugParts } from '../make-slug.ts';
+import type { SlugJob } from '../slug-job.ts';
 import { lastDeployMs } from '../../../../src/deploys/variants/slug-history.ts';
 
 /** Builds a slug. If it needs one architecture, it also gets what a host of another needs to repeat the build. */
