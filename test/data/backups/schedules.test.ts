@@ -211,7 +211,7 @@ test('lower limits of a rollback history say what they delete', () => {
   for (const change of [{}, { days: 20 }, { budget_mb: 2_000 }])
     expect(historyLoss(history, change)).toBeNull();
   expect(historyLoss(history, { days: 2 })).toContain('from before 2026-01-18');
-  expect(historyLoss(history, { budget_mb: 24 })).toContain('oldest 1000 MB');
+  expect(historyLoss(history, { budget_mb: 24 })).toContain('oldest 1000 MiB');
 });
 
 test('backups that lack a volume do not displace the last one that has it', () => {

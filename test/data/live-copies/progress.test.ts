@@ -16,7 +16,7 @@ test('a first copy shows what has arrived, and the time left', () => {
   expect(describeLiveCopy({ ...copy, copied_bytes: 2 ** 38, seconds_left: 12_000 } as never)).toBe(
     'copying to attic, 256 GiB of 1 TiB, about 3h 20m left',
   );
-  expect(describeLiveCopy(copy as never)).toBe('copying to attic, 0 MB sent, 1048576 MB in all');
+  expect(describeLiveCopy(copy as never)).toBe('copying to attic, 0 B sent, 1 TiB in all');
 });
 
 test('a large first copy measures its total once, and reports it until it is complete', async () => {
