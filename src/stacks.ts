@@ -66,7 +66,7 @@ export function runsStack(
   name: string | undefined,
 ): boolean {
   if (name === DEFAULT_STACK.name) return docker?.lacksStack !== true;
-  return name === undefined || !isOwnStack(name) || stacks?.includes(name) === true;
+  return name === undefined || !isOwnStack(name) || stacks.includes(name);
 }
 
 /**

@@ -18,7 +18,7 @@ export default defineCommand({
     });
     if (screen.isJson) return screen.json(image);
     screen.note(`Updates of ${image.image} on ${screen.app(image.app.name)} are ${describeUpdates(image)}`);
-    if (image.save_point === true)
+    if (image.save_point)
       screen.note(
         'An app with data stops briefly for a restore point before each update. To skip that, add --no-backup-first',
       );

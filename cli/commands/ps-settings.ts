@@ -30,7 +30,7 @@ function rowsOf(container: ContainerResource): readonly (readonly string[])[] {
   const settings = SETTINGS.flatMap((name) => {
     const value = container[name];
     if (value == null || (name === 'root' && value === false)) return [];
-    if (name === 'boot_timeout' && container.boot_fallback === true) return [];
+    if (name === 'boot_timeout' && container.boot_fallback) return [];
     return [[type, name, typeof value === 'string' ? value : JSON.stringify(value)]];
   });
   return [

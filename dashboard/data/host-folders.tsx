@@ -50,7 +50,7 @@ export function HostFolders({ app }: { readonly app?: string }): VNode | null {
                 </div>
               ))
             ),
-          Backups: ({ backups }) => (backups === true ? 'on' : 'off'),
+          Backups: ({ backups }) => (backups ? 'on' : 'off'),
           'Last backup': ({ last_backup: last }) =>
             last == null ? 'never' : <RelativeTime at={last.created_at} />,
           Size: ({ last_backup: last }) => last != null && formatSize(last.bytes),
@@ -72,11 +72,11 @@ function Actions({
 }: {
   readonly folder: FolderResource;
 }): VNode {
-  const verb = backups === true ? 'Turn off' : 'Turn on';
+  const verb = backups ? 'Turn off' : 'Turn on';
   const run = (): Promise<FolderResource> =>
-    api.patch(`/kith/folders/${name}`, { backups: backups !== true }, WHILE_COPYING);
+    api.patch(`/kith/folders/${name}`, { backups: !backups }, WHILE_COPYING);
   const result = ({ backups: isOn, warnings = [] }: FolderResource): VNode => (
-    <Changed text={`The backups of ${name} are ${isOn === true ? 'on' : 'off'}.`} warnings={warnings} />
+    <Changed text={`The backups of ${name} are ${isOn ? 'on' : 'off'}.`} warnings={warnings} />
   );
   return (
     <>
@@ -86,7 +86,7 @@ function Actions({
         action={{ name: verb, run, result }}
       >
         <p>
-          {backups === true
+          {backups
             ? 'New backups of the cluster leave the folder out. Those that have it expire as usual.'
             : 'Each backup of the cluster with restic then includes the folder, so its target needs room for it. The first one reads all files.'}
         </p>

@@ -55,7 +55,7 @@ function RecoverDialog({ app, volume, ...opened }: Props & Opened): VNode {
   const action = preview.data === null ? undefined : { name: 'Recover', run, result, confirm: volume };
   const isServer = servers.data.some((server) => server.app.name === app);
   const warnings = backup === '' ? promotionWarnings(app, servers.data) : isServer ? [ONLY_FILES] : [];
-  const isBegun = newest.data.unfinished === true;
+  const isBegun = newest.data.unfinished;
   return (
     <EvidenceDialog
       {...opened}

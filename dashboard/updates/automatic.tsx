@@ -28,7 +28,7 @@ export function AutomaticUpdates({ image }: { readonly image: ImageUpdateResourc
       <Checkbox
         label="Save a restore point"
         name="point"
-        isChecked={!auto_update || save_point === true}
+        isChecked={!auto_update || save_point}
         hint="Stops the app briefly, unless its volumes are too large. An update that answers with errors can then go back with its data."
       />
       {mayAdminister() || back_up_first ? (

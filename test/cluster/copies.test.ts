@@ -136,7 +136,7 @@ test('recovers from restic on a host that does not have the only backups', SLOW,
   await post(`${VOLUMES}/spare/restore`, { backup: await idOf('manual') });
   birch.kill();
   await cluster.allAlive([ash, cedar]);
-  const { backups = [] } = await ash.call<RecoveryPreviewResource>(`${VOLUMES}/data/recover`);
+  const { backups } = await ash.call<RecoveryPreviewResource>(`${VOLUMES}/data/recover`);
   expect(backups.map(({ id }) => id)).toContain(await idOf('restic'));
   const { notes } = await post<RecoveryResource>(`${VOLUMES}/data/recover`, {});
   expect(notes[0]).toContain(await idOf('restic'));

@@ -34,10 +34,7 @@ async function importStack(change: string): Promise<string> {
   must(await run('bash', ['-o', 'pipefail', '-c', script, pack, change, join(dir, 'stack')]));
   await ash.kith(['stack:import', join(dir, 'stack')]);
   // Without an order, the import does not wait for the switch to containers.
-  await eventually(
-    async () => (await stacks()).hosts?.some(({ runtime }) => runtime === 'docker') === true,
-    SOON,
-  );
+  await eventually(async () => (await stacks()).hosts?.some(({ runtime }) => runtime === 'docker'), SOON);
   return (await stack()).blob;
 }
 

@@ -4,7 +4,7 @@ import type { Command } from '../../src/ledger/command.ts';
 import { groupsOf } from '../../src/ledger/groups/groups-of.ts';
 import type { Permission } from '../../src/rights.ts';
 import { attach, createAddon, settleAddon } from './addon-builders.ts';
-import { appId, clusterWithApp, createApp, deploy, sync, TestPeer } from './builders.ts';
+import { appId, clusterWithApp, createApp, deploy, sync, type TestPeer } from './builders.ts';
 import { linkProblems } from '../../src/monitoring/problems/checks/access.ts';
 
 const [ADA, BOB] = ['ada@example.com', 'bob@example.com'];

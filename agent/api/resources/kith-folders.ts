@@ -114,7 +114,7 @@ async function remove(request: ApiRequest, only: PeerId | null): Promise<Reply<F
       },
     );
   }
-  if (isLast && before.backups === true) await request.command({ type: 'folder.backups', name, isOn: false });
+  if (isLast && before.backups) await request.command({ type: 'folder.backups', name, isOn: false });
   for (const host of hosts) await request.command({ type: 'folder.set', name, host, place: null });
   return ok(before);
 }

@@ -88,7 +88,7 @@ function presentJob(apps: readonly App[]): PointJobResource | null {
 function presentImage({ tagChecks }: Api, app: App): readonly ImageUpdateResource[] {
   const slug = runningImage(app);
   if (slug === null) return [];
-  const { image, digest, auto_update, back_up_first, save_point = false } = imageResource(app);
+  const { image, digest, auto_update, back_up_first, save_point } = imageResource(app);
   const architecture = slug.isOneArch !== true ? null : slug.arch === 'arm64' ? 'arm64' : 'amd64';
   return [
     {

@@ -46,7 +46,7 @@ export function baseReporter(
       // The rest of a message may quote a program's output.
       problems: told
         .slice(0, REPORTED_PROBLEMS_MAX)
-        .map(({ id, severity, what = id }) => ({ id, severity, message: what })),
+        .map(({ id, severity, what }) => ({ id, severity, message: what })),
     };
   };
 }

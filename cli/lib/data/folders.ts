@@ -117,12 +117,11 @@ export async function restoreFolder(
 
 export function printFolders(screen: Screen, folders: readonly FolderResource[]): void {
   const rows = folders.flatMap(({ name, hosts, apps, backups, last_backup: last }) => {
-    const saved =
-      backups !== true
-        ? 'off'
-        : last == null
-          ? 'none yet'
-          : `${formatDate(new Date(last.created_at))} (${last.id})`;
+    const saved = !backups
+      ? 'off'
+      : last == null
+        ? 'none yet'
+        : `${formatDate(new Date(last.created_at))} (${last.id})`;
     const users = apps.map((app) => app.name).join(', ');
     if (hosts.length === 0) return [[name, 'none', '', '', '', users, saved]];
     return hosts.map(({ peer, path, file_system, mount_point, state }) => [

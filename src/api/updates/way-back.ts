@@ -90,7 +90,7 @@ export function fittingPoint(info: UpdateInfoResource, rollback: Rollback): Rest
 
 /** Null if the code stays, or there is no data. */
 export function newerCodeWarning(info: UpdateInfoResource, rollback: Rollback): string | null {
-  if (info.has_data !== true || !changesCode(rollback)) return null;
+  if (!info.has_data || !changesCode(rollback)) return null;
   return `${nameRelease(rollback.current)} has run on the data of ${info.name} and may have converted it, so ${nameRelease(rollback.target)} may not be able to read it`;
 }
 

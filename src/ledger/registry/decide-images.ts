@@ -1,4 +1,4 @@
-import { notFound, PlatformError } from '../../errors.ts';
+import { notFound, type PlatformError } from '../../errors.ts';
 import { mustApp } from '../apps/decide-app.ts';
 import { isBehind } from '../outcomes/fallback.ts';
 import type { CommandContext, CommandOf } from '../command.ts';

@@ -58,7 +58,7 @@ function stoppedServers(sight: OwnSight): readonly IncidentAlarm[] {
   const { view, statuses, servers } = sight;
   return serverProblems(view, statuses, servers.filter(isScaledToZero))
     .filter(({ id, isMuted }) => id === 'database_down' && isMuted !== true)
-    .map(({ what = '', detail: _detail, ...found }) => ({
+    .map(({ what, detail: _detail, ...found }) => ({
       ...bad(`database/${found.about}`, DOWN_MS, { event: 'database.down', title: what, text: '' }),
       account: accountOf(sight, { ...found, what }),
     }));

@@ -16,7 +16,7 @@ export type CrashCount = {
 export const NO_CRASHES: CrashCount = { seen: [], earlier: new Map(), firstAt: null, lastAt: null };
 
 export function countCrashes(before: CrashCount, dynos: readonly DynoResource[], now: number): CrashCount {
-  const seen = dynos.filter(({ crashes = 0 }) => crashes > 0);
+  const seen = dynos.filter(({ crashes }) => crashes > 0);
   const earlier = new Map(before.earlier);
   for (const { name, peer, crashes = 0 } of before.seen) {
     if (!seen.some((dyno) => dyno.name === name && dyno.peer?.id === peer?.id))

@@ -64,7 +64,7 @@ export function isReplaced(old: LaunchDyno, dynos: readonly LaunchDyno[]): boole
 }
 
 function isHopeless(dyno: LaunchDyno): boolean {
-  const { state, crashes = 0 } = dyno;
+  const { state, crashes } = dyno;
   // A health check has its own retries.
   if (state === 'starting' && dyno.overdue) return true;
   return state !== 'up' && crashes >= (dyno.ended_overdue ? 1 : CRASHES_FINAL.release);

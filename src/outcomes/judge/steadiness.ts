@@ -40,7 +40,7 @@ export function stepSteadiness(
     up.filter(({ standby }) => standby !== true).map(({ id }) => [id, before.upSince.get(id) ?? now]),
   );
   const seen = { upSince, crashes: countCrashes(before.crashes, own, now) };
-  const hasStayed = ({ id, state, crashes = 0, check_problem: problem }: DynoResource): boolean =>
+  const hasStayed = ({ id, state, crashes, check_problem: problem }: DynoResource): boolean =>
     state === 'idle' ||
     (problem === undefined &&
       now - (upSince.get(id) ?? Infinity) >= goal.steadyMs * (crashes > 0 ? DOUBT_FACTOR : 1));

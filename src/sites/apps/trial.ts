@@ -50,15 +50,12 @@ export function stepTrial(
 /** Even one crash is reported, because it makes the office wait again before the next wave. */
 export function recentCrash(dynos: readonly DynoResource[], wall: number): string | null {
   const dyno = dynos.find(
-    ({ crashes = 0, state, ended, updated_at: at }) =>
+    ({ crashes, state, ended, updated_at: at }) =>
       crashes > 0 && ended !== true && (state !== 'up' || Math.abs(wall - Date.parse(at)) < RECENT_MS),
   );
   return dyno === undefined ? null : `${dyno.name} has crashed`;
 }
 
 function totalOf({ seen, earlier }: CrashCount): number {
-  return [...seen.map(({ crashes = 0 }) => crashes), ...earlier.values()].reduce(
-    (sum, each) => sum + each,
-    0,
-  );
+  return [...seen.map(({ crashes }) => crashes), ...earlier.values()].reduce((sum, each) => sum + each, 0);
 }

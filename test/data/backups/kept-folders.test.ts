@@ -38,7 +38,7 @@ test('a host lists and deletes all that it has set aside, but never a volume or 
     Object.fromEntries(
       listReply
         .parse((await answerKept(dir.path, { do: 'list', ...query })).reply)
-        .map(({ folder = '', files }) => [folder, files ?? null]),
+        .map(({ folder, files }) => [folder, files ?? null]),
     );
   const destroy = (folder: string) => answerKept(dir.path, { do: 'destroy', id: idOfFolder(folder) });
   expect(await list({})).toEqual({ '.kept/1-v.b': null });

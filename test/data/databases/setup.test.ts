@@ -41,7 +41,7 @@ function host(name: string, memoryMiB: number, hasPrograms: boolean | null = tru
   const arch = name.startsWith('pi') ? 'arm64' : 'x64';
   return {
     hasPrograms,
-    facts: peerFacts(name as PeerId, { name, arch, runtime: 'process', capacity }),
+    facts: peerFacts(name, { name, arch, runtime: 'process', capacity }),
   };
 }
 

@@ -111,5 +111,5 @@ function isOpenPort({ port, protocol }: URL, { statuses }: OwnSight): boolean {
   const number = Number(port) || (protocol === 'https:' ? 443 : 80);
   return statuses
     .flatMap(({ facts }) => facts ?? [])
-    .some(({ addrs, webPorts = [] }) => webPorts.includes(number) || parsePlace(addrs.http)?.port === number);
+    .some(({ addrs, webPorts }) => webPorts.includes(number) || parsePlace(addrs.http)?.port === number);
 }
