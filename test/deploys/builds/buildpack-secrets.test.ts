@@ -102,7 +102,7 @@ test('uses the password in a buildpack URL without exposing it', async () => {
     const { outcome, output } = await peer.build(app, { Procfile: 'web: echo x' });
     expect(output).toContain(`-----> Using buildpack: http://xxxxx:xxxxx@${place}/moved/pack.git\n`);
     expect(output).toContain('compiled');
-    expect(outcome.status).toBe('succeeded');
+    expect(outcome.status, output).toBe('succeeded');
     expect(output).not.toContain('very-secret-password');
   }
   expect(repository.commandLines.size).toBeGreaterThan(0);

@@ -96,7 +96,7 @@ test("a push applies only Kith's fields of app.json, and lists the others", asyn
   expect(app.config.size).toBe(0);
   expect(appJson?.jobs).toHaveLength(1);
   expect(slugFields).toMatchObject({ skipsAppJson: true, setup: { postdeploy: 'reset' } });
-  expect(output).toMatch(/env \(DEBUG\).*buildpacks:add.*ps:scale web=0 -a shop.*kith run -a shop 'reset'/s);
+  expect(output).toMatch(/env \(DEBUG\).*buildpacks:add.*ps:scale web=0 -a shop.*kith run -a shop reset$/s);
   expect(await plan(DEMO, { slug: slugFields })).toMatchObject({ buildpacks: [], output: '' });
 });
 

@@ -51,6 +51,6 @@ test.for([
   };
   const slug = { setup: { formation: {}, postdeploy: 'bin/seed' } };
   expect(await mustSpareData({ addons, localPeer }, { ...job, slug })).toBe(reason !== null);
-  const expected = reason === null ? [] : [reason, "kith run -a shop 'bin/seed'"];
+  const expected = reason === null ? [] : [reason, 'kith run -a shop bin/seed'];
   expect(lines).toEqual(expected.map((text) => expect.stringContaining(text)));
 });
