@@ -77,10 +77,8 @@ test('a first push runs no postdeploy script against a database with rows', asyn
     Procfile: 'worker: sleep 600\n',
     'app.json': JSON.stringify({ scripts: { postdeploy: 'psql $DATABASE_URL -c "TRUNCATE visits"' } }),
   });
-  await birch.kith(['cluster:set', 'heroku-push=off']);
   const { status, stderr } = await repo.push(birch, 'demo');
-  await birch.kith(['cluster:set', 'heroku-push=on']);
-  expect({ status, stderr }).toEqual({ status: 0, stderr: expect.stringContaining('already has data') });
+  expect({ status, stderr }).toEqual({ status: 0, stderr: expect.stringContaining('may erase data') });
   expect(stderr).not.toContain('Running postdeploy');
   expect(await query(await databaseUrl(), 'SELECT count(*)::int AS n FROM visits')).toEqual([{ n: 2 }]);
   await birch.kith(['apps:destroy', 'demo', '--confirm', 'demo']);

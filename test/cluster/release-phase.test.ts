@@ -30,28 +30,26 @@ const FILES = {
   'server.js': "require('http').createServer((_, r) => r.end('up')).listen(process.env.PORT)",
   Procfile:
     'web: node server.js\nrelease: echo "migrating as $HEROKU_RELEASE_VERSION with $MODE"; exit ${BREAK:-0}\n',
-  'app.json': '{"env":{"MODE":"prod"},"scripts":{"postdeploy":"echo seeded"}}',
+  'app.json': '{"scripts":{"postdeploy":"echo seeded"}}',
 };
 
 test(
   'the release command runs first and streams to the push; if it fails, the old release keeps running',
   { timeout: DEPLOY_MS },
   async () => {
-    // Only then does a push apply app.json.
-    await ash.kith(['cluster:set', 'heroku-push=off']);
     await ash.kith(['apps:create', 'shop', '--no-remote']);
+    await ash.kith(['config:set', 'MODE=prod', '-a', 'shop']);
     const repo = await Repo.create(join(cluster.dir, 'source', 'shop'), FILES);
     const { stderr } = must(await repo.push(ash, 'shop'));
     for (const line of [
-      'Setting config vars from app.json: MODE',
       'Release command declared: this new release will not be available until the command succeeds.',
       'Running release command...',
       'migrating as v4 with prod',
       'Waiting for release.... done.',
-      "run: kith run -a shop 'echo seeded'",
-      'remote: seeded',
+      "postdeploy, which may erase data: kith run -a shop 'echo seeded'",
     ])
       expect(stderr).toContain(line);
+    expect(stderr).not.toMatch(/postdeploy script follows|remote: seeded/);
     expect(await newest(birch, 'shop')).toMatchObject({ version: 4, status: 'succeeded', current: true });
 
     await birch.kith(['config:set', 'BREAK=3', '-a', 'shop']);

@@ -59,11 +59,11 @@ const REFUSED: Readonly<Record<string, readonly [compose: string, files: Files, 
   'a repeated key': [`${WEB}    image: redis\n`, {}, /line 4 of .* must be unique/],
   'deep lists': [`x-a: ${'['.repeat(5_000)}${']'.repeat(5_000)}`, {}, /limit of 200 levels/],
   'deep defaults': [`x-a: "${'${A:-'.repeat(300)}${'}'.repeat(300)}"`, {}, /limit of 200 levels/],
-  'an endless env file': [`${WEB}    env_file: /dev/zero`, {}, /larger than 1 MB/],
+  'an endless env file': [`${WEB}    env_file: /dev/zero`, {}, /larger than 1 MiB/],
   'an endless secret': [
     `${WEB}    secrets: [a]\nsecrets: { a: { file: /dev/zero } }`,
     {},
-    /larger than 1 MB/,
+    /larger than 1 MiB/,
   ],
 };
 
