@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
-import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import { as, letIn, tokenFor } from './callers.ts';
-import { at, startApi } from './harness.ts';
+import { startApi } from './harness.ts';
 
 const WORKER = '/kith/apps/blog/formation/worker';
 
@@ -16,14 +15,4 @@ test('only an admin with a global token gives dynos a device', async () => {
     expect((await call('PUT', `${WORKER}/pin`, pin)).status).toBe(403);
   }
   expect((await api.call('PUT', `${WORKER}/pin`, pin)).status).toBe(200);
-});
-
-test('rules can be removed but not added while a member runs an older agent', async () => {
-  await using api = await startApi();
-  await api.deployedApp();
-  api.localPeer.statuses.push({ peer: api.localPeer.self, facts: { format: 3 } } as PeerStatus);
-  for (const [rule, body] of Object.entries({ pin: { peer: '~' }, singleton: { enabled: true } }))
-    expect(at(await api.call('PUT', `${WORKER}/${rule}`, body), 'body', 'message')).toContain('older agent');
-  expect((await api.call('PUT', `${WORKER}/singleton`, { enabled: false })).status).toBe(200);
-  expect((await api.call('DELETE', `${WORKER}/pin`)).status).toBe(200);
 });

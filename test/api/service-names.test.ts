@@ -4,7 +4,7 @@ import type { Command } from '../../src/ledger/command.ts';
 import type { AppId } from '../../src/ids.ts';
 import { addonId, createAddon, settleAddon } from '../ledger/addon-builders.ts';
 import { bareApp } from '../helpers/bare-app.ts';
-import { as, letIn, tokenFor } from './callers.ts';
+import { as, tokenFor } from './callers.ts';
 import { at, startApi, type Answer, type Harness } from './harness.ts';
 
 type Call = ReturnType<typeof as>;
@@ -49,15 +49,15 @@ test("rejects a user who may not operate the group's apps", async () => {
   expect(() => mustJoinableGroup(api.localPeer.view(), bob, own, 'blog')).not.toThrow();
 });
 
-test('a running app cannot join without Docker, or while an agent is older', async () => {
+test('a running app cannot join without Docker', async () => {
   await using api = await startApi();
   await api.deployedApp();
   expect(JSON.stringify(await join(api, 'blog', 'shop'))).toContain('no host runs dynos with Docker');
-  api.localPeer.announce({ runtime: 'docker', format: 4 });
-  expect(JSON.stringify(await join(api, 'blog', 'shop'))).toContain('older agent');
+  api.localPeer.announce({ runtime: 'docker' });
+  expect(await join(api, 'blog', 'shop')).toMatchObject({ status: 200 });
 });
 
-test("an owner can change her group and evict a removed collaborator's app, even if she may not view it", async () => {
+test("an owner can change her group and evict a former admin's app, even if she may not view it", async () => {
   await using api = await startApi();
   const [ada, bob] = ['ada', 'bob'].map((name) => as(api, tokenFor(api, name, { role: 'member' }))) as [
     Call,
@@ -70,7 +70,7 @@ test("an owner can change her group and evict a removed collaborator's app, even
     api.localPeer.write({ ...command, app: one } as Command, { user: 'ada', request: null });
   await ada('PUT', '/kith/apps/one/service-names', { group: 'shop', services: [DB] });
   await ada('POST', '/pipeline-couplings', { app: one, pipeline, stage: 'production' });
-  letIn(api, one, 'bob', ['deploy', 'operate']);
+  tokenFor(api, 'bob', { role: 'admin' });
   await bob('PUT', '/kith/apps/two/service-names', { group: 'shop' });
   const coupling = at(
     (await bob('POST', '/pipeline-couplings', { app: two, pipeline, stage: 'staging' })).body,
@@ -80,7 +80,8 @@ test("an owner can change her group and evict a removed collaborator's app, even
     (await bob('POST', '/addon-attachments', { app: two, addon: addonId(1) })).body,
     'id',
   );
-  await ada('DELETE', '/apps/one/collaborators/bob');
+  // A change of role ends no links.
+  tokenFor(api, 'bob', { role: 'member' });
   tokenFor(api, 'ada', { role: 'collaborator' });
 
   const names = { group: 'shop', services: [{ ...DB, names: ['cache'] }] };

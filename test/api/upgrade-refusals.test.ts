@@ -100,12 +100,6 @@ test('starts an unsigned upgrade only without a pinned key, and only with a pack
   ]).toEqual([422, 422, 200]);
 });
 
-test('pins no key while an older host would ignore it', async () => {
-  const { api } = await setUp(null);
-  api.localPeer.announce({ format: 4 });
-  expect((await api.call('PUT', '/kith/upgrade/key', { key })).status).toBe(409);
-});
-
 test('a host that has upgrades off opens no package', async () => {
   await using dir = await tempDir();
   const upgrades = new PackageUpgrades({

@@ -14,6 +14,7 @@ const authorization = {
   description: 'CI',
   scope: ['read', 'write'],
   expires_at: null,
+  issued_by: null,
   updated_at: '2026-01-02T11:00:00Z',
 };
 const withToken = { ...authorization, access_token: { id: 't1', expires_in: null, token: 'kith-new' } };
@@ -159,11 +160,13 @@ test.each([
   expect(ran.stderr).toMatch(says);
 });
 
-test('with an older agent, sharing says how to get a link, and a token still warns', async () => {
+test("sharing says how to get a link that failed, and a member's token warns", async () => {
   await using stub = await StubApi.start();
   stub.on('POST /apps/blog/collaborators', { ...collaborator, app: { id: 'a1' } });
   stub.on('POST /kith/tokens', { id: 't2', user: 'bob@example.com', role: 'member', token: 'kith-tok' });
-  expect((await kith(stub, ['access:add', 'bob@example.com', '--link'])).stderr).toContain('under People');
+  expect((await kith(stub, ['access:add', 'bob@example.com', '--link'])).stderr).toContain(
+    'access:add bob@example.com --link',
+  );
   expect(await kith(stub, ['tokens:create', 'bob@example.com', '-S'])).toMatchObject({
     stdout: 'kith-tok\n',
     stderr: expect.stringContaining('can see all apps'),

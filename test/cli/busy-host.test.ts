@@ -19,7 +19,7 @@ test('backups:run shows how far its own backup is', LONG, async () => {
   const world = fakeWorld({ env: { KITH_TOKEN: 'secret', KITH_HOST: stub.host } });
   Object.assign(world.stderr, { isTTY: true });
   const status = runCli(['backups:run', 'abc'], world);
-  await expect.poll(() => world.text('stderr'), LONG).toContain('52 MB of 80 MB (host folder photos)');
+  await expect.poll(() => world.text('stderr'), LONG).toContain('52 MiB of 80 MiB (host folder photos)');
   shown.resolve();
   expect(await status).toBe(0);
 });
@@ -48,7 +48,7 @@ test('folders shows a running restore, and lists a folder whose progress it cann
     env: { KITH_TOKEN: 'secret', KITH_HOST: stub.host },
   });
   expect(stdout).toContain('films');
-  expect(stderr).toBe('Restoring photos: 1 MB of 4 MB, about 30s left\n');
+  expect(stderr).toBe('Restoring photos: 1 MiB of 4 MiB, about 30s left\n');
 });
 
 test('ps tells waiting dynos of two releases apart', async () => {
@@ -59,6 +59,7 @@ test('ps tells waiting dynos of two releases apart', async () => {
       dynoOf({ id: 'next', state: 'starting', waiting_for: 'cpu', release: { id: 'r8', version: 8 } }),
     ])
     .on('GET /apps/blog/formation', [formationOf()])
+    .on('GET /kith/apps/blog/crashes', [])
     .on('GET /kith/apps/blog/unplaced', []);
   const { stdout } = await runKith(['ps', '-a', 'blog'], {
     env: { KITH_TOKEN: 'secret', KITH_HOST: stub.host },

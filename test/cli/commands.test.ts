@@ -72,7 +72,7 @@ const CASES: readonly {
       'GET /apps/blog': appOf(),
       'GET /apps/blog/dynos': [dynoOf(), dynoOf({ name: 'web.2' }), dynoOf({ type: 'worker' })],
     },
-    shows: /=== blog\n\nCreated: +2026[^]*Dynos: +web: 2, worker: 1\n[^]*Slug Size: +3 MB\n/,
+    shows: /=== blog\n\nCreated: +2026[^]*Dynos: +web: 2, worker: 1\n[^]*Slug Size: +3 MiB\n/,
   },
   { line: 'open /about', api: { 'GET /apps/blog': appOf() }, shows: 'http://blog.localhost:8001/about\n' },
   {

@@ -22,8 +22,6 @@ test.each<[string, Record<string, object>, string | null]>([
   ['stack:set container', { 'GET /kith/peers': [{ runtime: 'process' }] }, 'No host uses Docker'],
   ['builds:set watch=lib', {}, 'repo:connect'],
   ['builds:set watch=lib', { 'GET /kith/apps/blog/repository': {} }, null],
-  ['cluster:set newest-stack=on', { 'GET /kith/stacks': { default: 'heroku-24' } }, 'still get heroku-24'],
-  ['cluster:set newest-stack=on', { 'GET /kith/stacks': { default: 'debian-13' } }, null],
   ['cluster:set rehearsal=on', { 'PATCH /kith/cluster': { rehearsal: true } }, 'A rehearsal holds back'],
   ['cluster:set rehearsal=off', { 'PATCH /kith/cluster': { rehearsal: false } }, null],
   ['ps:type web=basic', { 'PATCH /apps/blog/formation': [{ warnings: ['Unsized'] }] }, 'Unsized'],

@@ -16,8 +16,8 @@ test.for([
   },
   {
     args: ['stack:import', import.meta.filename],
-    api: { 'PUT /kith/stacks/auto': { stacks: [] } },
-    prints: { stacks: [] },
+    api: { 'PUT /kith/stacks/auto': { stacks: [], hosts: [] } },
+    prints: { stacks: [], hosts: [] },
   },
 ])('$args.0 --json prints only JSON', async ({ args, api, prints }) => {
   await using stub = await StubApi.start();

@@ -9,9 +9,9 @@ import type { World } from '../../cli/lib/line/world.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 test('stops reading a device or stdin that never ends', async () => {
-  expect(() => readWhole('/dev/zero')).toThrow('"/dev/zero": it is larger than 4 MB, which is the limit');
+  expect(() => readWhole('/dev/zero')).toThrow('"/dev/zero": it is larger than 4 MiB, which is the limit');
   const world = { stdin: createReadStream('/dev/zero') } as unknown as World;
-  await expect(readAll(world)).rejects.toThrow('stdin: it is larger than 4 MB');
+  await expect(readAll(world)).rejects.toThrow('stdin: it is larger than 4 MiB');
   expect(readWhole('/dev/null')).toHaveLength(0);
 });
 

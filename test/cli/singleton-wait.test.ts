@@ -16,6 +16,7 @@ test.each(['ps -a blog', 'ps --all'])('%s lists a waiting singleton once', async
     .on('GET /apps', [appOf()])
     .on('GET /apps/blog/dynos', [dynoOf({ name: 'web.1', state: 'starting' })])
     .on('GET /apps/blog/formation', [])
+    .on('GET /kith/apps/blog/crashes', [])
     .on('GET /kith/apps/blog/unplaced', [{ dyno: 'web.1', reason: NORMAL_WAITS.abstained }]);
   const { stdout } = await runKith(line.split(' '), { env: { KITH_HOST: stub.host, KITH_TOKEN: 'secret' } });
   expect(stdout.match(/web\.1\W+\w+/g)).toEqual([expect.stringContaining('waiting')]);

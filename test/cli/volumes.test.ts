@@ -78,7 +78,7 @@ test('volumes:info shows the size, and volumes:move requests a move', async () =
   await using stub = await StubApi.start();
   stub.on('GET /kith/apps/blog/volume-shares', []);
   stub.on(`GET ${AT}/data`, volumeOf()).on(`POST ${AT}/data/move`, volumeOf());
-  expect((await kith(stub, 'volumes:info data')).stdout).toMatch(/Size: +3 MB/);
+  expect((await kith(stub, 'volumes:info data')).stdout).toMatch(/Size: +3 MiB/);
   expect((await kith(stub, 'volumes:move data attic')).stderr).toContain('to attic... done');
   expect(stub.sent(`POST ${AT}/data/move`).body).toEqual({ peer: 'attic' });
 });
@@ -147,7 +147,7 @@ test('stores, lists and restores a backup on a peer', async () => {
   await using stub = await StubApi.start();
   stub.on(`GET ${AT}/data`, volumeOf()).on(`POST ${AT}/data/backups`, BACKUP);
   expect((await kith(stub, 'volumes:backup data --peer attic')).stderr).toContain(
-    'done, 2 MB on attic: 1f0c22ab',
+    'done, 2 MiB on attic: 1f0c22ab',
   );
   expect(stub.sent(`POST ${AT}/data/backups`).body).toEqual({ peer: 'attic' });
   expect((await kith(stub, 'volumes:backup data --peer attic --output x')).stderr).toContain('two places');

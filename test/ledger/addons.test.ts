@@ -391,10 +391,10 @@ test('finds an add-on by its config var, unless an attachment has that name', ()
 
 test.each<[unknown[], string[]]>([
   [['heroku-redis:mini'], []],
-  [['heroku-postgresql'], ["'heroku-postgresql'"]],
-  [['heroku-redis', 'scheduler'], ["'scheduler'"]],
-  [[{ plan: 'heroku-redis', as: 'CACHE' }, 'heroku-redis'], ["'heroku-redis' --as 'CACHE'"]],
-  [['heroku-redis', { plan: 'rediscloud', as: 'REDIS' }], ["'heroku-redis'"]],
+  [['heroku-postgresql'], ['heroku-postgresql']],
+  [['heroku-redis', 'scheduler'], ['scheduler']],
+  [[{ plan: 'heroku-redis', as: 'CACHE' }, 'heroku-redis'], ['heroku-redis --as CACHE']],
+  [['heroku-redis', { plan: 'rediscloud', as: 'REDIS' }], ['heroku-redis']],
 ])('a push to an app with Redis names only the missing add-ons of %j', (addons, missing) => {
   const peer = oneWithApp();
   peer.run(createAddon(1, { service: 'kith-redis' }));

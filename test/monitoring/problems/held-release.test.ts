@@ -54,7 +54,7 @@ test('a failed release stays one problem, which explains crashes only while it r
   }
 });
 
-test("the release that serves gets a login that a provider replaced, but not a user's change", () => {
+test("the release that serves gets a login that a provider replaced, but not a user's change that failed", () => {
   const { peer, judge } = deployTwice();
   peer.run({ type: 'config.patch', app, config: { OWN: sealed('1') } });
   peer.run(
@@ -62,7 +62,12 @@ test("the release that serves gets a login that a provider replaced, but not a u
     { user: 'kith-redis@addons.heroku.com' },
   );
   judge('held');
-  expect([...runningConfig(peer.app(), currentRelease(peer.app())!).keys()]).toEqual(['COPY']);
+  const running = () => [...runningConfig(peer.app(), currentRelease(peer.app())!).keys()];
+  // The old code first gets a try with the new vars.
+  expect(running()).toEqual(['OWN', 'COPY']);
+  const launch = { isCanary: false, failure, hold: { round: 0, stage: 'held', type: 'web' } } as const;
+  peer.run({ type: 'release.outcome', app, release: peer.app().current!, launch });
+  expect(running()).toEqual(['COPY']);
 });
 
 test('with a volume, says why Kith does not go back, and offers the rollback with data', () => {
