@@ -2,7 +2,8 @@ import { ChunkedMap } from '../lib/collections/chunked-map.ts';
 import { dutiesIn } from '../ledger/areas.ts';
 import { type Duty } from '../ledger/duty.ts';
 import type { PeerId } from '../ids.ts';
-import { FORMAT, OLDEST_FORMAT } from '../ledger/format.ts';
+import { floorOf } from '../ledger/floor.ts';
+import { FORMAT } from '../ledger/format.ts';
 import { isCramped } from '../lib/limits/disk-need.ts';
 import { homeOfKey } from './homes.ts';
 import { isReplaying } from './replay-part.ts';
@@ -105,7 +106,7 @@ function namedHost({ state }: Work, { host }: Duty, { troubled }: DutiesFrom): P
 }
 
 function homeOfDuty(work: Work, duty: Duty, from: DutiesFrom): PeerId {
-  const unable = passedOver(duty, from);
+  const unable = passedOver(duty.format ?? floorOf(work.state.fold.view), from);
   const home = homeOfKey(work, duty.key, unable);
   const unfit = duty.storesBlobs === true ? from.troubled.union(from.cramped) : from.troubled;
   if (duty.needsDisk !== true || !unfit.has(home)) return home;
@@ -115,7 +116,7 @@ function homeOfDuty(work: Work, duty: Duty, from: DutiesFrom): PeerId {
 }
 
 /** Peers to skip for a duty: those that are draining, and those whose agents are too old to know it. */
-function passedOver({ format = OLDEST_FORMAT }: Duty, { draining, older }: DutiesFrom): ReadonlySet<PeerId> {
+function passedOver(format: number, { draining, older }: DutiesFrom): ReadonlySet<PeerId> {
   const unable = [...older].filter(([, its]) => its < format).map(([peer]) => peer);
   return unable.length === 0 ? draining : new Set([...draining, ...unable]);
 }

@@ -1,9 +1,9 @@
 /*
- * A member below `OLDEST_FORMAT` counts as down, whatever its link to the mesh. The two agents would misunderstand each
+ * A member below the floor counts as down, whatever its link to the mesh. The two agents would misunderstand each
  * other's leases. They exchange only facts, which show when the member has upgraded.
  */
 import type { PeerId } from '../ids.ts';
-import { OLDEST_FORMAT } from '../ledger/format.ts';
+import { floorOf } from '../ledger/floor.ts';
 import type { PeerEffect } from './effects.ts';
 import { askFacts } from './facts/ask-facts.ts';
 import { onConnected, onDisconnected } from './membership-part.ts';
@@ -16,8 +16,8 @@ const SAVE_WAIT_MS = 2_000;
 const FACTS_EXCHANGE: ReadonlySet<unknown> = new Set(['facts-ask', 'facts-page', 'facts-next']);
 
 /** A member that this peer has never heard of gets the benefit of the doubt. */
-export function isBelowFloor({ formats }: Pick<PeerState, 'formats'>, peer: PeerId): boolean {
-  return (formats[peer] ?? OLDEST_FORMAT) < OLDEST_FORMAT;
+export function isBelowFloor({ formats, fold }: Pick<PeerState, 'formats' | 'fold'>, peer: PeerId): boolean {
+  return (formats[peer] ?? Infinity) < floorOf(fold.view);
 }
 
 export function onLinkUp(work: Work, peer: PeerId): void {
@@ -36,7 +36,7 @@ export function noteFormat(work: Work, peer: PeerId, format: number): void {
   if (state.formats[peer] === format) return;
   state.formats = { ...state.formats, [peer]: format };
   state.saveDatesAt ??= now.mono + SAVE_WAIT_MS;
-  if (format >= OLDEST_FORMAT) {
+  if (!isBelowFloor(state, peer)) {
     if (!state.unlinked.has(peer)) return;
     state.unlinked = withoutEntry(state.unlinked, peer);
     return onConnected(work, peer);
@@ -49,8 +49,9 @@ export function noteFormat(work: Work, peer: PeerId, format: number): void {
 
 /** Whether to read a message. It is not parsed yet, because an old agent's may not parse. */
 export function mayHear(work: Work, from: PeerId, message: unknown): boolean {
-  const format = oldFormatIn(message, from);
-  if (format === null) return !isBelowFloor(work.state, from) || FACTS_EXCHANGE.has(fieldsOf(message)['t']);
+  const format = formatIn(message, from);
+  if (format === null || format >= floorOf(work.state.fold.view))
+    return !isBelowFloor(work.state, from) || FACTS_EXCHANGE.has(fieldsOf(message)['t']);
   noteFormat(work, from, format);
   // An upgrade brings a new link.
   if (work.state.unlinked.has(from)) setUnlinked(work, from, Infinity);
@@ -78,15 +79,15 @@ function setUnlinked({ state }: Work, peer: PeerId, askAt: number): void {
   state.unlinked = withEntry(state.unlinked, peer, askAt);
 }
 
-/** The sender's own format, if the message shows one below the floor. The oldest agents send whole records. */
-function oldFormatIn(message: unknown, from: PeerId): number | null {
+/** The sender's own format, if the message shows it. The oldest agents send whole records. */
+function formatIn(message: unknown, from: PeerId): number | null {
   const { t, records, pieces } = fieldsOf(message);
   const items = t === 'facts' ? records : t === 'facts-page' ? pieces : null;
   if (!Array.isArray(items)) return null;
   const own = items.map(fieldsOf).find(({ peer }) => peer === from);
   if (own === undefined) return null;
   const format = t === 'facts' ? (own['format'] ?? 1) : fieldsOf(own['set'])['format'];
-  return typeof format === 'number' && format < OLDEST_FORMAT ? format : null;
+  return typeof format === 'number' ? format : null;
 }
 
 function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {

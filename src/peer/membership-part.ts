@@ -8,7 +8,7 @@ import { holdersOf } from '../ledger/volumes/holders.ts';
 import { setAsking, stopAnswering } from './facts/ask-facts.ts';
 import { greet } from './greeting.ts';
 import { syncAlongProbe } from './ledger-part.ts';
-import { memberIdsIn } from './peer-statuses.ts';
+import { isLongOutdated, memberIdsIn } from './peer-statuses.ts';
 import { portTarget } from './routes/reach.ts';
 import type { PeerState } from './state.ts';
 import { withoutEntry, type Work } from './work.ts';
@@ -21,13 +21,12 @@ export function detect(work: Work, event: MembershipEvent): void {
   state.membership = next.state;
   for (const effect of next.effects) {
     switch (effect.tag) {
-      case 'send':
-        work.effects.push({
-          tag: 'send',
-          to: effect.to,
-          message: { t: 'swim', message: shortened(effect.message) },
-        });
+      case 'send': {
+        // A site's old hosts would not learn from a short ping that this peer is back.
+        const message = isLongOutdated(state, effect.to) ? effect.message : shortened(effect.message);
+        work.effects.push({ tag: 'send', to: effect.to, message: { t: 'swim', message } });
         break;
+      }
       case 'probePorts': {
         const target = portTarget(state, effect.peer);
         if (target !== null) work.effects.push({ tag: 'probePorts', target });

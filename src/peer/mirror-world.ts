@@ -9,7 +9,7 @@ import { isRouterOn } from '../hosts/membership/router-watch.ts';
 import { whyNoFailover, whyNotRunOn } from '../data/live-copies/mirror-hosts.ts';
 import type { MirrorWorld } from '../data/roles/live-copies/mirror-state.ts';
 import { areWritersLeased } from './leases/leased-writers.ts';
-import { livePeersIn, peerStatusesIn } from './peer-statuses.ts';
+import { isLongOutdated, livePeersIn, peerStatusesIn } from './peer-statuses.ts';
 import type { PeerState } from './state.ts';
 import { factsOf } from './facts/ask-facts.ts';
 import { keepsReserve } from '../lib/limits/disk-reserve.ts';
@@ -50,7 +50,9 @@ export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell
     isNear: (peer) => areNear(placesIn(state), state.self, peer),
     verdictOf: (peer) =>
       view.members.get(peer)?.state === 'removed' ? 'removed' : verdictOf(state.membership, peer),
+    // An old voter may know no pledges.
     mayFailOverTo: (peer) =>
+      ![peer, ...livePeersIn(state)].some((each) => isLongOutdated(state, each)) &&
       (whyNoFailover(view, owned) ?? whyNotRunOn(view, peerStatusesIn(state), owned, peer)) === null,
     isLeaving: (peer) => factsOf(state, peer)?.closing !== undefined,
     wantedWaitMs: () => wantedWaitMs(view, owned),
@@ -117,7 +119,7 @@ function heldAgeMs(tied: readonly OwnedVolume[], held: readonly HeldMirror[]): n
 }
 
 function claimOf(
-  { self, membership, facts, fold: { view } }: PeerState,
+  { self, membership, facts, formats, fold: { view } }: PeerState,
   owned: OwnedVolume,
 ): ReturnType<MirrorWorld['claim']> {
   if (!failsOver(owned.volume) || whyNoFailover(view, owned) !== null) return 'barred';
@@ -125,6 +127,8 @@ function claimOf(
   const writer = writerOf(owned.volume);
   const wasLeaving = facts.get(writer)?.closing === 'shutdown' && verdictOf(membership, writer) !== 'alive';
   if (wasLeaving || membership.members.get(writer)?.status === 'left') return 'barred';
+  // An old writer may hold a lease of another kind.
+  if (isLongOutdated({ formats }, writer)) return 'barred';
   const tied = tiedVolumes(view, owned);
   if (tied.some(({ volume }) => volume.mirror?.hasLeaseGap === true)) return 'barred';
   // Nobody has pledged under such roles, so nothing tells when the writer has stopped.

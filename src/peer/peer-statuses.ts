@@ -2,6 +2,7 @@ import type { PeerId } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import { verdictOf } from '../hosts/membership/membership.ts';
 import { isRouterOn, isStalled } from '../hosts/membership/router-watch.ts';
+import { OLDEST_FORMAT } from '../ledger/format.ts';
 import type { PeerState } from './state.ts';
 
 /** The ids of all members, this peer included. */
@@ -35,6 +36,11 @@ function signsOf(
     ...(isRouterOn(membership, peer) && { isRouterOn: true }),
     ...(isStalled(membership, peer) && { isStalled: true }),
   };
+}
+
+/** Whether the member last announced a format before the previous one. Only at a site does such a member take part. */
+export function isLongOutdated({ formats }: Pick<PeerState, 'formats'>, peer: PeerId): boolean {
+  return (formats[peer] ?? OLDEST_FORMAT) < OLDEST_FORMAT;
 }
 
 /** Other members that are alive. */

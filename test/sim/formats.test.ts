@@ -72,6 +72,18 @@ test.each(SEEDS)('a member below the floor counts as down until it has upgraded 
   expect([...verdictsAt(a, old), ...verdictsAt(old, a, b)]).toEqual(['alive', 'alive', 'alive']);
 });
 
+test.each(SEEDS)("a site's hosts stay linked across the floor (seed %i)", (seed) => {
+  const { sim, peers } = clusterOf(seed, [FORMAT, FORMAT, FORMAT]);
+  const [a, b, old] = peers;
+  const terms = { name: 'leeds', purpose: 'apps', side: 'site', dialler: 'site' } as const;
+  a.command({ type: 'site.set', site: '00000000-0000-4000-8000-000000000001', fields: { terms } });
+  sim.run(5_000);
+  restart(sim, old, 15);
+  restart(sim, a, FORMAT);
+  expect([...verdictsAt(a, b, old), ...verdictsAt(old, a)]).toEqual(['alive', 'alive', 'alive']);
+  expect(a.state.facts.get(old.peer)?.format).toBe(15);
+});
+
 test.each(SEEDS)('hosts that all start anew link, whatever formats they remember (seed %i)', (seed) => {
   const { sim, peers } = clusterOf(seed, [FORMAT, FORMAT, FORMAT]);
   const formats = Object.fromEntries(peers.map(({ peer }) => [peer, 1]));

@@ -1,4 +1,5 @@
 import type { PeerId } from '../../ids.ts';
+import { floorOf } from '../../ledger/floor.ts';
 import { OLDEST_FORMAT, OLDEST_RELEASE } from '../../ledger/format.ts';
 import { isOlderBuild } from '../../ledger/upgrades/older-build.ts';
 import type { View } from '../../ledger/view.ts';
@@ -16,11 +17,12 @@ export type Remembered = {
 
 /** Why this host must not switch to this version while the others keep theirs. Null if it may. */
 export function whyTooFarBehind(
-  { members }: Pick<View, 'members'>,
+  view: Pick<View, 'members' | 'sites'>,
   { self, formats, formerVersion }: Remembered,
 ): string | null {
+  if (floorOf(view) < OLDEST_FORMAT) return null;
   const assumed = isOlderBuild(formerVersion, OLDEST_RELEASE) ? 0 : OLDEST_FORMAT;
-  const names = [...members.values()]
+  const names = [...view.members.values()]
     .filter(({ peer, state }) => state === 'member' && peer !== self)
     .filter(({ peer }) => (formats[peer] ?? assumed) < OLDEST_FORMAT)
     .map(({ name }) => `"${name}"`);

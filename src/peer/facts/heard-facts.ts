@@ -18,7 +18,7 @@ import { planForNews } from '../dynos/routine-news.ts';
 import { forgetMended, noteTakeover } from '../twins-part.ts';
 import { type Work } from '../work.ts';
 import { noteFormat } from '../floor-part.ts';
-import { OLDEST_FORMAT } from '../../ledger/format.ts';
+import { floorOf } from '../../ledger/floor.ts';
 
 /** Simulated peers that apply one delta to one record share the result. */
 const applied = rememberedPair<PeerFacts, FactsDelta, PeerFacts>(applyDelta);
@@ -42,7 +42,7 @@ function takeWhole(work: Work, facts: PeerFacts): void {
   if (peer === state.self) outdoForgotten(work, facts);
   if (peer === state.self || !isMember(work, peer)) return;
   // A member of the previous release may pass on such facts.
-  if (facts.format < OLDEST_FORMAT) return noteFormat(work, peer, facts.format);
+  if (facts.format < floorOf(state.fold.view)) return noteFormat(work, peer, facts.format);
   keep(work, sharingWith(state.facts.get(peer), facts));
 }
 

@@ -94,6 +94,18 @@ test('a trial fails beside a member below the floor, and names both ways', () =>
   expect(why(1, '0.1.0')).toBeNull();
 });
 
+test.each([
+  ['apps', 'site', true],
+  ['apps', 'office', false],
+  ['backups', 'site', false],
+] as const)('beside an old member, a link for %s at the %s allows a trial: %s', (purpose, side, allows) => {
+  const [a, b] = cluster(2) as [TestPeer, TestPeer];
+  const terms = { name: 'leeds', purpose, side, dialler: 'site' } as const;
+  a.run({ type: 'site.set', site: '00000000-0000-4000-8000-000000000001', fields: { terms } });
+  const why = whyTooFarBehind(a.view, { self: a.id, formats: { [b.id]: 15 }, formerVersion: '0.4.0' });
+  expect(why === null).toBe(allows);
+});
+
 test('a site is far behind while a live host runs a version before the oldest', () => {
   const host = (version: string, alive = true) => ({ name: 'pi', alive, version, arch: null, runtime: null });
   expect(isFarBehind({ hosts: [host('0.11.0+1'), host(FIRST_RELEASE)] })).toBe(true);
