@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { verdictOf } from '../../src/hosts/membership/membership.ts';
 import { FORMAT, OLDEST_FORMAT } from '../../src/ledger/format.ts';
 import { FORMAT_WAIT_MS } from '../../src/peer/format-part.ts';
+import { MirrorStage } from './mirror-stage.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Sim } from './sim.ts';
 
@@ -72,18 +73,6 @@ test.each(SEEDS)('a member below the floor counts as down until it has upgraded 
   expect([...verdictsAt(a, old), ...verdictsAt(old, a, b)]).toEqual(['alive', 'alive', 'alive']);
 });
 
-test.each(SEEDS)("a site's hosts stay linked across the floor (seed %i)", (seed) => {
-  const { sim, peers } = clusterOf(seed, [FORMAT, FORMAT, FORMAT]);
-  const [a, b, old] = peers;
-  const terms = { name: 'leeds', purpose: 'apps', side: 'site', dialler: 'site' } as const;
-  a.command({ type: 'site.set', site: '00000000-0000-4000-8000-000000000001', fields: { terms } });
-  sim.run(5_000);
-  restart(sim, old, 15);
-  restart(sim, a, FORMAT);
-  expect([...verdictsAt(a, b, old), ...verdictsAt(old, a)]).toEqual(['alive', 'alive', 'alive']);
-  expect(a.state.facts.get(old.peer)?.format).toBe(15);
-});
-
 test.each(SEEDS)('hosts that all start anew link, whatever formats they remember (seed %i)', (seed) => {
   const { sim, peers } = clusterOf(seed, [FORMAT, FORMAT, FORMAT]);
   const formats = Object.fromEntries(peers.map(({ peer }) => [peer, 1]));
@@ -95,4 +84,40 @@ test.each(SEEDS)('hosts that all start anew link, whatever formats they remember
   sim.run(10_000);
   for (const peer of peers) expect([peer.state.connected.size, peer.state.facts.size]).toEqual([2, 2]);
   expect(verdictsAt(peers[0], peers[1], peers[2])).toEqual(['alive', 'alive']);
+});
+
+/** A site with a live copy, at which one host has come back with the first format that had sites. */
+function siteWithOld(role: 'writer' | 'holder' | 'witness') {
+  const stage = new MirrorStage(3);
+  const cast = stage.cast();
+  const terms = { name: 'leeds', purpose: 'apps', side: 'site', dialler: 'site' } as const;
+  stage.do(cast.writer, {
+    type: 'site.set',
+    site: '00000000-0000-4000-8000-000000000001',
+    fields: { terms },
+  });
+  stage.run(5_000);
+  restart(stage.sim, cast[role], 15);
+  return { stage, ...cast };
+}
+
+test.each(['holder', 'witness'] as const)(
+  'at a site, an old %s stays linked, and the writer goes on alone',
+  (role) => {
+    const { stage, ...cast } = siteWithOld(role);
+    const inSync = () => stage.volumes().some(({ mirror }) => mirror?.roles?.isInSync);
+    stage.run(30_000);
+    expect(verdictsAt(cast.writer, cast[role])).toEqual(['alive']);
+    expect([stage.serves(cast.writer), inSync()]).toEqual([true, false]);
+    restart(stage.sim, cast[role], FORMAT);
+    stage.untilSafe();
+  },
+);
+
+test('at a site, no live copy takes over from an old writer', () => {
+  const { stage, writer } = siteWithOld('writer');
+  stage.untilSafe();
+  writer.crash('power-off');
+  stage.run(400_000);
+  expect(stage.cast().writer.name).toBe(writer.name);
 });
