@@ -183,9 +183,9 @@ test(
       const { stdout, stderr } = await promisify(execFile)(file, args, { cwd: dir, env: options.env });
       return [stdout.trim(), stderr];
     };
-    const older = await deploy('older');
-    await peer.build(older, { artisan: '', 'index.php': '' });
-    expect(await seen(await peer.slug(older))).toEqual(['', '']);
+    const imported = peer.localPeer.createApp('imported', IMPORTED);
+    await peer.build(imported, { artisan: '', 'index.php': '' });
+    expect(await seen(await peer.slug(imported))).toEqual(['', '']);
     const own = await deploy('own', { 'config/database.php': "<?php return ['default' => 'legacy'];" });
     expect(await seen(await peer.slug(own))).toEqual(['', '']);
 
