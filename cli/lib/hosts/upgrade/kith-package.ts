@@ -12,6 +12,8 @@ import { runProgram } from '../service/program.ts';
 export type KithPackage = {
   readonly home: string;
   readonly version: string;
+  /** False for an npm package, which lacks Node and the native modules. */
+  readonly hasDependencies: boolean;
   readonly isDebian: boolean;
 };
 
@@ -34,11 +36,7 @@ export async function openPackage(file: string, home: string): Promise<KithPacka
   const hasParts = ['dist/agent/main.js', 'dist/agent/router/main.js', 'dist/buildpacks'].every(has);
   if (!hasParts || bin?.['git-remote-kith'] === undefined || valid(version) === null)
     throw new CliError(`"${name}" is not a package of Kith`, { hint: HINT });
-  if (!has('node_modules'))
-    throw new CliError(`Kith ${version} is too old for this command`, {
-      hint: 'Use a newer package',
-    });
-  return { home, version, isDebian: file.endsWith('.deb') };
+  return { home, version, hasDependencies: has('node_modules'), isDebian: file.endsWith('.deb') };
 }
 
 async function unpack(file: string, home: string): Promise<void> {

@@ -1,5 +1,5 @@
 /* npm does the downloads, so the user's proxy and login settings apply. It checks each against the registry's hash. */
-import { readdir } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run, type RunError } from '../../../../outside/run.ts';
 import { CliError, UsageError } from '../../line/cli-error.ts';
@@ -39,6 +39,21 @@ export async function downloadPackage(version: string, dir: string, settings: Np
     settings.env,
   );
   return join(dir, (await readdir(dir))[0] ?? '');
+}
+
+/** Installs a package's dependencies for Linux, even on another system. */
+export async function installDependencies(home: string, env: World['env']): Promise<void> {
+  await rm(join(home, '.npmrc'), { force: true });
+  const path = join(home, 'package.json');
+  const manifest = JSON.parse(await readFile(path, 'utf8')) as object;
+  await writeFile(path, JSON.stringify({ ...manifest, devDependencies: {}, scripts: {} }, null, 2));
+  const platform = ['--os=linux', '--libc=glibc', '--include=optional'];
+  await npm(
+    'install the dependencies',
+    ['install', ...platform, '--no-bin-links', '--no-package-lock', '--no-audit', '--no-fund'],
+    home,
+    env,
+  );
 }
 
 async function npm(what: string, args: readonly string[], cwd: string, env: World['env']): Promise<void> {

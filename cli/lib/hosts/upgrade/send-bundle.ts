@@ -6,6 +6,7 @@ import { NO_DEADLINE, streamOutput } from '../../../../outside/run.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { digest, type KithPackage } from './kith-package.ts';
+import { installDependencies } from './npm.ts';
 import type { HostKind } from '../../../../src/api/hosts/upgrade.ts';
 import { packInstallation, PLAIN_TAR } from '../service/pack-installation.ts';
 import type { Arch } from '../service/production-modules.ts';
@@ -24,7 +25,9 @@ export async function sendBundles(
   kith: KithPackage,
   hosts: readonly HostKind[],
 ): Promise<Readonly<Record<string, string>>> {
-  const { screen } = context;
+  const { screen, world } = context;
+  if (!kith.hasDependencies)
+    await screen.progress('Installing dependencies', () => installDependencies(kith.home, world.env));
   const bundles: Record<string, string> = {};
   for (const arch of architecturesOf(hosts)) {
     const home = `${kith.home}-${arch}`;
