@@ -22,6 +22,7 @@ export class FeedLink {
   hasChanges = true;
   /** When `setOpened` last ran. Monotonic. */
   openedAt = -Infinity;
+  canRepeat = false;
   /** The holder's name for this connection. Null until the greeting. */
   name: string | null = null;
   /** By the mirror's name: a file that the holder has lost, and that the first round sends again. */
@@ -52,6 +53,7 @@ export class FeedLink {
     for (;;) {
       const { message, pieces } = await this.wire.receive();
       if (message.tag === 'ok') {
+        this.canRepeat = message.canRepeat === true;
         this.name = message.feed ?? null;
         return;
       }

@@ -176,6 +176,7 @@ export class Feed implements MirrorFeed {
     const isAccepted = await heartbeat.join({
       wire: link.wire,
       name: link.name,
+      canRepeat: link.canRepeat,
       isUnchanged,
     });
     if (isAccepted && this.#mayHaveOpened && performance.now() - link.openedAt > OPENED_FRESH_MS) {

@@ -13,6 +13,8 @@ export type Member = {
   readonly wire: Wire;
   /** The holder's name for the connection. */
   readonly name: string;
+  /** Whether the holder remembers the names in a connection's last beat. */
+  readonly canRepeat: boolean;
   /** Whether the folders still equal the holder's last instant. */
   readonly isUnchanged: () => Promise<boolean>;
 };
@@ -63,7 +65,7 @@ export class Heartbeat {
     const members = unchanged.toSorted((a, b) => (a.name < b.name ? -1 : 1));
     if (members.length === 0) return new Set();
     const feeds = members.map(({ name }) => name);
-    const isRepeat = this.#named.get(carrier) === feeds.join();
+    const isRepeat = members.every(({ canRepeat }) => canRepeat) && this.#named.get(carrier) === feeds.join();
     this.#named.set(carrier, feeds.join());
     const answers = await carrier.ask({ tag: 'beat', ...(!isRepeat && { feeds }) });
     const accepted = members.filter((_, at) => answers[at] === 1);

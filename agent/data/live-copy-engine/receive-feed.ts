@@ -54,7 +54,7 @@ export async function receiveFeed(reception: Reception): Promise<void> {
       isAdmitted: () => parts.every((part) => reception.admits(part)),
       check: () => Promise.all(fed.map(({ mirror }) => mirror.rest())),
     });
-    await wire.send({ tag: 'ok', ...FEED_ABILITIES, feed });
+    await wire.send({ tag: 'ok', ...FEED_ABILITIES, canRepeat: true, canInflate: true, feed });
     await receiveRounds(reception, fed);
   } catch (error) {
     wire.refuse(error);

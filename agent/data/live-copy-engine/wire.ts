@@ -54,6 +54,9 @@ function messageShape() {
     z.object({ tag: z.literal('indexed'), part, token: name, lost: z.string().optional() }),
     z.object({
       tag: z.literal('ok'),
+      // At a site, a holder may be too old for these. See `floorOf`.
+      canRepeat: z.boolean().optional(),
+      canInflate: z.boolean().optional(),
       feed: name.optional(),
     }),
     z.object({ tag: z.literal('error'), isFull: z.boolean(), message: z.string() }),
@@ -81,6 +84,7 @@ export class Wire {
   /** Of the frame that is arriving, once its head is complete. */
   #lengths: { readonly text: number; readonly data: number } | null = null;
   #silentTicks = 0;
+  #mayDeflate = false;
   #changed = Promise.withResolvers<void>();
 
   /** @param host the other side's name */
@@ -113,7 +117,7 @@ export class Wire {
     while (this.#channel.writableNeedDrain && !this.signal.aborted) await this.#changed.promise;
     this.signal.throwIfAborted();
     const isSmall = data.length >= DEFLATED_BYTES.min && data.length <= DEFLATED_BYTES.max;
-    if (message.tag !== 'data' || !isSmall) this.#write(message, data);
+    if (message.tag !== 'data' || !isSmall || !this.#mayDeflate) this.#write(message, data);
     else this.#write({ ...message, tag: 'deflated' }, deflateRawSync(data, { level: 1 }));
   }
 
@@ -198,6 +202,7 @@ export class Wire {
       if (message.tag === 'error')
         throw new PlatformError(message.isFull ? 'disk_full' : 'unavailable', message.message);
       if (message.tag === 'tick') continue;
+      if (message.tag === 'ok' && message.canInflate === true) this.#mayDeflate = true;
       this.#frames.push(frame);
       if (this.#frames.length >= QUEUED_MAX) this.#channel.pause();
       this.#wake();

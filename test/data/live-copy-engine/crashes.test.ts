@@ -252,3 +252,13 @@ test('applies the batches that an older holder has left', { tags: ['zstd'] }, as
   await crash();
   expect(await mirrored()).toEqual(trees());
 });
+
+test('feeds an old holder, as at a site whose upgrade has halted', { tags: ['zstd'] }, async () => {
+  const { hosts, sh, round, trees, mirrored, restartWriter } = await start();
+  hosts.engines = { b: await engineOfFormat15(hosts.dir) };
+  await hosts.restart('b');
+  await restartWriter();
+  sh('seq 2000 > a/data/f');
+  await round().catch(round);
+  expect(await mirrored()).toEqual(trees());
+});
