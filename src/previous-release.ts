@@ -83,8 +83,8 @@ export const AUTOSLEEP_FIELDS: { readonly older_peers: readonly never[] } = { ol
 /** Without this, 0.24.0 asks only the sender for the backup that it is to restore. */
 export const FROM_HOLDERS = { from: 'holders' } as const;
 
-/** Without these in a holder's greeting, 0.24.0 neither verifies its live copy nor compresses for it. */
-export const FEED_ABILITIES = { canVerify: true, canRepeat: true, canInflate: true } as const;
+/** Without it in a holder's greeting, 0.24.0 does not verify its live copy. */
+export const FEED_ABILITIES = { canVerify: true } as const;
 
 /** Without these, 0.24.0 rejects the reply to the restore of a host folder. */
 export const UNUSED_RESTORE_FIELDS = { unowned: 0, blocked: 0, firstBlocked: null };
