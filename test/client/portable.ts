@@ -185,6 +185,8 @@ function answer(route: string, body: Buffer): object | null {
       return Object.assign(vars, JSON.parse(body.toString()));
     case 'POST /apps/blog/log-sessions':
       return { logplex_url: `${base}/log` };
+    case 'GET /kith/apps/blog/layout':
+      return { folder: null, watch: [], context: null, dockerfile: null, procfile: null };
     case 'POST /sources':
       return { source_blob: { get_url: `${base}/sources/s1`, put_url: `${base}/sources/s1` } };
     case 'PUT /sources/s1':
