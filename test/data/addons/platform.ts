@@ -33,6 +33,9 @@ export async function startPlatform(): Promise<Platform> {
       addrs: { mesh: [], api: api.url.slice('http://'.length), http: '', proxy: '' },
       dynos: [],
       oneOffs: [],
+      stacks: [],
+      hosts: [],
+      webPorts: [],
     } as unknown as PeerFacts,
   });
   const { localPeer } = api;
