@@ -67,9 +67,11 @@ function expectAtMost(limit: number, what: string, amounts: Amounts, ms: number)
   expect(rate(amounts), `${what} a minute:\n${causes.join('')}`).toBeLessThanOrEqual(limit);
 }
 
-test.for(LIMITS)('an agent rests with $programs programs', { timeout: 3 * START_MS }, async (limits) => {
+test.for(LIMITS)('an agent rests with $programs programs', { timeout: 4 * START_MS }, async (limits) => {
   const apps = Array.from({ length: limits.programs }, (_, at) => `app${at + 1}`);
-  await Promise.all(apps.filter((app) => !deployed.has(app)).map(addProgram));
+  // On a busy host, eighteen builds at once would outlast the time that one command gets.
+  const left = apps.filter((app) => !deployed.has(app));
+  while (left.length > 0) await Promise.all(left.splice(0, 6).map(addProgram));
   for (const app of apps) await untilProtected(app);
   const partial = (await eventually(lastPeriod, PATIENT)).period + 1;
   await eventually(() => {
