@@ -37,7 +37,7 @@ test('a site refuses a command beyond its limit until another one ends', async (
   const siteLinks = new AgentSiteLinks({} as never);
   const users = new Map([['office:ada', { role: 'admin' }]]);
   serveTunnels({ siteLinks, localPeer: { view: () => ({ users }) } } as unknown as Api, () => createServer());
-  const from = { user: 'ada', app: null, scopes: ['global'] };
+  const from = { user: 'ada', app: null, scopes: ['global'], isAdmin: true };
   const open = async ({ signal }: AbortController) =>
     siteLinks.services.get('site api')?.answer(from as never, { name: 'leeds' } as SiteLink, signal);
   const commands = Array.from({ length: TUNNELS_MAX }, () => new AbortController());

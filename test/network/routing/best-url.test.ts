@@ -112,7 +112,7 @@ function findings(value: string, fields: object = {}, urls: object = {}) {
     configVar: (_: App, key: string) => (key === 'HOME' ? value : JSON.stringify(marker)),
   };
   const view = { ...emptyFold().view, apps: new Map([[app.id, app]]) };
-  const host = { facts: { addrs: { http: '10.0.0.1:8001' } } } as PeerStatus;
+  const host = { facts: { addrs: { http: '10.0.0.1:8001' }, webPorts: [] } } as unknown as PeerStatus;
   return toldUrlProblems(sightOf(view, [host], { programs }));
 }
 
