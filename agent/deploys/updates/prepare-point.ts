@@ -78,7 +78,7 @@ async function archiveBytes({ localPeer, volumes, signal }: PointWork, owned: Ow
     (disk && usedOnVolumesDisk(disk));
   if (bytes === undefined)
     throw new PlatformError('unavailable', `The size of the volume "${volume.name}" is unknown`);
-  // Without the policy's backups there is no snapshot to go by, and a strict estimate could refuse an update that fits.
+  // Without the policy's backups no snapshot shows the size, and a strict estimate could refuse an update that fits.
   return policyOf(view).hasBackups ? bytes : Math.min(last ?? Infinity, bytes / COMPRESSION_MAX);
 }
 

@@ -28,7 +28,7 @@ export function whyBuildpacks(
   // A stored choice may lack the mark, but only the newest stack is ever preset.
   const hasChosen = app.hasNamedStack === true || app.stack === DEFAULT_STACK.name;
   if (app.stack === CONTAINER_STACK) return null;
-  // An image without the mark was built whatever the app's stack.
+  // Builds without this mark ignored the app's stack.
   if (last?.format === 'image' && !(hasChosen && last.skipsAppJson === true)) return null;
   // An import has arranged the files and buildpacks to repeat the origin's choice.
   if (app.imported !== null && last === undefined) return null;

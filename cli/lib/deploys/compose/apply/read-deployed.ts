@@ -5,7 +5,7 @@ import { readShares, volumesPath } from '../../../data/volumes.ts';
 import type { DeployedService } from '../plan/plan-types.ts';
 import type { ProjectApp } from './project-apps.ts';
 
-/** Reads the choices of earlier runs that a service keeps, whatever a plan from its file alone would choose. */
+/** Reads what earlier runs chose for a service. It keeps these choices, even if a new plan would differ. */
 export async function readDeployed(
   api: Client,
   { app, marker }: ProjectApp,
