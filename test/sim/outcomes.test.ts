@@ -147,10 +147,12 @@ test('a healthy release costs one request to each dyno and one op, and is then l
   expect(stage.release(peer).launches).toHaveLength(1);
 });
 
-test.each(SEEDS)('errors fail a release and a useless fix, until they end (seed %i)', (seed) => {
+test.each(SEEDS)('errors fail a release and a useless fix, but not a good one (seed %i)', (seed) => {
   const { stage, peer, change } = answering(401, { peers: 3, seed });
   for (const status of [500, 500]) {
     change(status);
+    // The first release still serves.
+    stage.oldStatus = 401;
     stage.reach('failed errors', 40_000);
     expect(stage.release(peer).launches).toMatchObject([
       { failure: { reason: expect.stringContaining('500') } },
@@ -159,7 +161,7 @@ test.each(SEEDS)('errors fail a release and a useless fix, until they end (seed 
   stage.status = null;
   stage.run(200_000);
   expect(stage.outcomes()).toEqual(['failed errors']);
-  stage.status = 200;
+  change(200);
   stage.reach('live', 70_000);
 });
 
