@@ -23,6 +23,7 @@ import { databasesToSave, hostForBackup, volumesOfJob } from '../../../src/api/u
 import { findSnapshot, isPrepared } from '../../../src/api/updates/point-snapshots.ts';
 import { snapshotSchedules } from '../../../src/api/updates/snapshot-schedules.ts';
 import { mayWork } from '../../../src/peer/updates/job-fence.ts';
+import { withoutGuess } from '../../../src/ledger/containers/without-guess.ts';
 
 export type PointParts = {
   readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers' | 'catchUp' | 'command' | 'when'>;
@@ -188,8 +189,8 @@ function mountCommands({ id: app, volumes }: App, point: SavedApp): readonly Com
 }
 
 function* settingCommands({ id: app, containers, checks }: App, point: SavedApp): Generator<Command> {
-  for (const { type: process, settings, check } of point.types) {
-    const now = containers.get(process)?.settings ?? {};
+  for (const { type: process, settings: saved, check } of point.types) {
+    const [now, settings] = [withoutGuess(containers.get(process)?.settings ?? {}), withoutGuess(saved)];
     const cleared = Object.fromEntries(Object.keys(now).map((name) => [name, null]));
     if (!isDeepStrictEqual(now, settings))
       yield { type: 'container.update', app, process, settings: { ...cleared, ...settings }, files: {} };

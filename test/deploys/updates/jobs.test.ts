@@ -385,6 +385,15 @@ test('leaves a mount alone that has not changed', async () => {
   expect(app().volumes.get(volume)?.mount).toEqual(mount);
 });
 
+test("a point from before the upgrade leaves a sidecar's guess that its VPN has no tunnel", async () => {
+  const before = await update();
+  const settings = { needsTunnel: false, isTunnelGuessed: true };
+  write({ type: 'container.update', app: app().id, process: WEB, settings, files: {} });
+  await goBack(before);
+  await work();
+  expect(app().containers.get(WEB)?.settings).toEqual({ hostname: 'old', ...settings });
+});
+
 test('a second worker finishes an interrupted restore, and does not save the half-restored data', async () => {
   await goBack(await update());
   const kill = new AbortController();
