@@ -60,8 +60,16 @@ export async function mustLeaveRoom(
   const host = localPeer.peers().find(({ peer }) => peer === keeper)?.facts;
   if (host?.disk === undefined) return 0;
   const mib = reserveMiB(host.disk.totalMiB);
-  if (await hasRoom(parts, schedule, host.disk, signal))
+  const room = await judgeRoom(parts, schedule, host.disk, signal);
+  if (room === 'enough')
     return isManual ? 0 : Math.max(0, mib - (target.type === 'peer' ? FLOOR_MIB : 0)) * MIB;
+  // Unlike a full disk, this gets a second try.
+  if (room === 'unknown')
+    throw new PlatformError(
+      'unavailable',
+      `Kith could not measure the volume, so it cannot tell whether the backup fits on "${host.name}"`,
+      { hint: "Check the volume's host with `kith peers`" },
+    );
   const view = localPeer.view();
   const isCovered = volumesOfSchedule(view, schedule).some(
     (owned) => coveringSchedules(view, owned).length > 0,
@@ -80,21 +88,21 @@ export async function mustLeaveRoom(
   );
 }
 
-async function hasRoom(
+async function judgeRoom(
   { localPeer, volumes }: BackupParts,
   schedule: BackupSchedule,
   disk: DiskFact,
   signal: AbortSignal,
-): Promise<boolean> {
+): Promise<'enough' | 'short' | 'unknown'> {
   const view = localPeer.view();
   const fits = (bytes: number | null): boolean => fitsNextBackup(view, schedule, disk, bytes);
   const [owned] = volumesOfSchedule(view, schedule);
-  if (owned === undefined) return fits(null);
-  const source = localPeer.peers().find(({ peer }) => peer === writerOf(owned.volume))?.facts?.disk;
-  const bytesMax = source === undefined ? null : usedOnVolumesDisk(source);
-  const bytes = (await measuredBytes(volumes, owned, signal)) ?? snapshotSize(view, owned);
+  const bytes = owned && ((await measuredBytes(volumes, owned, signal)) ?? snapshotSize(view, owned));
+  if (!fits(bytes ?? null)) return 'short';
   // A user who has chosen the target gets an attempt, which stops at the reserve.
-  return fits(bytes ?? (schedule.isInherited === true ? bytesMax : null));
+  if (owned === undefined || bytes !== null || schedule.isInherited !== true) return 'enough';
+  const source = localPeer.peers().find(({ peer }) => peer === writerOf(owned.volume))?.facts?.disk;
+  return source === undefined || fits(usedOnVolumesDisk(source)) ? 'enough' : 'unknown';
 }
 
 /** The host whose data directory is on the target's disk. A disk that is only for backups needs no reserve. */

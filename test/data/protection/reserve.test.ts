@@ -120,7 +120,7 @@ test("PostgreSQL's follower keeps the same reserve, if its order says so", () =>
   expect(kept(20_000, 'no')).toBe(256);
 });
 
-test("a user's schedule takes the reserve only when it is run by hand, or in an older cluster", async () => {
+test("a user's schedule takes the reserve only when it is run by hand", async () => {
   const { scene, report } = copied();
   const { isInherited: _, ...own } = scene.schedules[0]!;
   const schedule: BackupSchedule = { ...own, target: { type: 'peer', peer: scene.id(2) } };
@@ -137,6 +137,21 @@ test("a user's schedule takes the reserve only when it is run by hand, or in an 
   expect(await mustLeaveRoom(parts, schedule, false, new AbortController().signal)).toBe(
     (2_000 - 512) * 1024 ** 2,
   );
+});
+
+test('a first backup does not blame the disk if the volume could not be measured', async () => {
+  const { scene, report } = copied();
+  const schedule: BackupSchedule = { ...scene.schedules[0]!, target: { type: 'peer', peer: scene.id(2) } };
+  const parts = {
+    localPeer: { view: () => scene.ledger.view, peers: () => scene.peers },
+    volumes: { status: () => Promise.reject(new Error('not reachable')) },
+  } as unknown as BackupParts;
+  report(0, 3_000);
+  report(2, 4_000);
+  await expect(mustLeaveRoom(parts, schedule, false, new AbortController().signal)).rejects.toMatchObject({
+    code: 'unavailable',
+    message: expect.stringContaining('could not measure'),
+  });
 });
 
 test('a copy takes the reserve only on a host that a user named', () => {
