@@ -43,6 +43,7 @@ export type ErrorRecord = {
 export type PlatformErrorOptions = {
   hint?: string | undefined;
   resource?: string | undefined;
+  missing?: string | undefined;
   cause?: unknown;
 };
 
@@ -51,6 +52,8 @@ export class PlatformError extends Error {
   readonly code: ErrorCode;
   readonly hint: string | undefined;
   readonly resource: string | undefined;
+  /** The name of a missing app or project. */
+  readonly missing: string | undefined;
 
   constructor(code: ErrorCode, message: string, options: PlatformErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
@@ -58,6 +61,7 @@ export class PlatformError extends Error {
     this.code = code;
     this.hint = options.hint;
     this.resource = options.resource;
+    this.missing = options.missing;
   }
 
   get status(): number {

@@ -1,6 +1,6 @@
 import type { App } from '../ledger/apps/app-types.ts';
 import type { View } from '../ledger/view.ts';
-import { notFound } from '../errors.ts';
+import { PlatformError } from '../errors.ts';
 import type { AppId } from '../ids.ts';
 import { userResource, type UserResource } from './people/account.ts';
 import { regionRef, STACK_NAME, stackRef, type NamedResource } from './stack.ts';
@@ -108,7 +108,11 @@ export function findApp(view: View, idOrName: string): App | null {
 export function mustFindApp(view: View, idOrName: string): App {
   const app = findApp(view, idOrName);
   if (app !== null) return app;
-  throw notFound('app', `Couldn't find the app "${idOrName}".`, 'List apps with `kith apps`');
+  throw new PlatformError('not_found', `Couldn't find the app "${idOrName}".`, {
+    resource: 'app',
+    missing: idOrName,
+    hint: 'List apps with `kith apps`',
+  });
 }
 
 /** Apps that are not destroyed, sorted by name. */

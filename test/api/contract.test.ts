@@ -67,7 +67,7 @@ test('an unknown app returns 404 with the resource "app"', async () => {
     expect([endpoint.path, answer.status, answer.body]).toMatchObject([
       endpoint.path,
       404,
-      { id: 'not_found', resource: 'app' },
+      { id: 'not_found', resource: 'app', missing: 'nowhere' },
     ]);
   }
 });

@@ -190,6 +190,7 @@ export async function namesEachDynoCopy(dir: string, peers: readonly Peer[]): Pr
   await answers(peer, app, /^1 notes/, '/add');
   await peer.kith(['apps:destroy', app, '--confirm', app]);
   await expect.poll(() => copiesOf(peer, app), { timeout: WAIT_MS }).toHaveLength(3);
+  expect(await said('ps')).toContain(`To bring it back, run \`kith apps:restore ${app}\``);
   // The newest comes first.
   const command = wayBack(/.*backups:restore.*/.exec(await said('apps:restore'))?.[0] ?? '');
   const both = await Promise.all([peer.tryKith(command), peer.tryKith(command)]);

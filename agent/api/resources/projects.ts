@@ -9,7 +9,7 @@ import type {
   ProjectSource,
   ProjectSourceResource,
 } from '../../../src/api/projects/project.ts';
-import { notFound } from '../../../src/errors.ts';
+import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
 import { actorOf } from '../../../src/ledger/access/permissions.ts';
 import {
@@ -39,7 +39,11 @@ export const projectRoutes = [
 export function mustFindProject(request: ApiRequest, permission?: Permission): FoundProject {
   const wanted = request.param('project');
   const found = visibleProjects(request).find(({ id, name }) => id === wanted || name === wanted);
-  if (found === undefined) throw notFound('project', `Couldn't find the project "${wanted}".`);
+  if (found === undefined)
+    throw new PlatformError('not_found', `Couldn't find the project "${wanted}".`, {
+      resource: 'project',
+      missing: wanted,
+    });
   if (permission !== undefined) for (const { app } of found.services) request.mustBeAllowed(permission, app);
   return found;
 }

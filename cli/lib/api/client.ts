@@ -15,6 +15,7 @@ import { openRequest, requestOn } from './open-request.ts';
 import { PeerFinder } from './peer-finder.ts';
 import { ACT_HEADER } from '../../../src/api/events/act-header.ts';
 import { SITE_CHANGES_HEADER } from '../../../src/api/sites/site-change.ts';
+import type { ErrorResource } from '../../../src/api/error.ts';
 
 export type RequestExtras = CallOptions & {
   /** How many items of a list to read. The default is all. */
@@ -247,14 +248,14 @@ export class Client implements ApiClient {
 
   #refusal(response: IncomingMessage, text: string): ApiError {
     const status = response.statusCode ?? 0;
-    const { id, message, hint, resource } = parseRefusal(text);
+    const { id, message, hint, resource, missing } = parseRefusal(text);
     const label = endpointLabel(this.#endpoint);
     if (status === 401) {
       const said = `${label} does not accept ${this.#hasToken() ? 'the token' : 'requests without a token'}`;
       const login = `Log in with \`kith login --host ${label}\`, or set KITH_TOKEN`;
       return new ApiError(status, id ?? 'unauthorized', said, resource === 'peer' ? hint : login);
     }
-    if (message !== undefined) return new ApiError(status, id ?? 'unknown', message, hint);
+    if (message !== undefined) return new ApiError(status, id ?? 'unknown', message, hint, missing);
     const port = `Check that this is an agent's API address. The default port is ${API_PORT}`;
     return new ApiError(status, id ?? 'unknown', `${label} responded with status ${status}`, port);
   }
@@ -292,7 +293,7 @@ async function readText(response: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString('utf8');
 }
 
-function parseRefusal(text: string): { id?: string; message?: string; hint?: string; resource?: string } {
+function parseRefusal(text: string): Partial<ErrorResource> {
   try {
     return JSON.parse(text);
   } catch {

@@ -1,14 +1,22 @@
-export type CliErrorOptions = { hint?: string | undefined; exit?: number; cause?: unknown };
+export type CliErrorOptions = {
+  hint?: string | undefined;
+  missing?: string | undefined;
+  exit?: number;
+  cause?: unknown;
+};
 
 /** An error to show to the user, with the process's exit status. */
 export class CliError extends Error {
   readonly hint: string | undefined;
+  /** The name of an app or a project that was not found. */
+  readonly missing: string | undefined;
   readonly exit: number;
 
   constructor(message: string, options: CliErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     this.name = 'CliError';
     this.hint = options.hint;
+    this.missing = options.missing;
     this.exit = options.exit ?? 1;
   }
 }
@@ -41,8 +49,8 @@ export class ApiError extends CliError {
   readonly status: number;
   readonly id: string;
 
-  constructor(status: number, id: string, message: string, hint: string | undefined) {
-    super(message, { hint, exit: 2 });
+  constructor(status: number, id: string, message: string, hint: string | undefined, missing?: string) {
+    super(message, { hint, missing, exit: 2 });
     this.status = status;
     this.id = id;
   }

@@ -32,6 +32,7 @@ export async function mustFindProjectApps(api: Client, project: string): Promise
   const group =
     (await api.get('/kith/service-names')).find(({ app }) => app.name === project)?.group ?? project;
   throw new CliError(`The project "${project}" has no apps`, {
+    missing: project,
     hint:
       group === project
         ? 'Run `kith names` to list projects as groups'
