@@ -33,7 +33,6 @@ const SCRATCH =
 
 const CLASSIC = {
   builder: 'classic' as const,
-  workDir: '',
   usesExposedPort: false,
   ownPort: null,
   containers: new Map(),
@@ -92,6 +91,7 @@ async function build(
     plan,
     request,
     appDir,
+    workDir: dir,
     procfile: null,
     env: {},
     blobs,
@@ -294,6 +294,7 @@ test('fails with a reason and a hint if there is no Engine', async () => {
     plan: { contextDir: '.', dockerfile: 'Dockerfile', args: {}, run: null, release: null, main: 'web' },
     request: { app: APP } as BuildRequest,
     appDir: dir.path,
+    workDir: dir.path,
     procfile: null,
     env: {},
     blobs: new FileBlobs(dir.path),
