@@ -132,9 +132,7 @@ function Step({ step, batches, sites, notes }: SharedStep): VNode {
       </div>
       <div class="row">
         {needsConsent(step) && <Apply label="Apply" title={`Apply ${name}`} batches={batches} />}
-        {state === 'declined' && (
-          <Apply label="Take back" title={`Apply ${name} after all`} batches={batches} />
-        )}
+        {state === 'declined' && <Apply label="Apply" title={`Apply ${name} after all`} batches={batches} />}
         {state !== 'declined' && state !== 'applying' && (
           <DialogButton
             title={`Decline ${name}`}

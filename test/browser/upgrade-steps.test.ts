@@ -30,6 +30,9 @@ beforeAll(async () => {
   const haveReported = async () =>
     (await listOf(office)).sites?.filter(({ note }) => note === null).length === 2;
   await eventually(haveReported, { withinMs: WAIT_MS, everyMs: 250 });
+  await office.kith(['upgrade:finish', 'new-features', '--confirm', 'upgrade']);
+  for (const peer of [leeds, york])
+    await peer.kith(['upgrade:finish', 'new-features', '--confirm', 'upgrade']);
 });
 const ui = useDashboard(cluster);
 afterAll(() => cluster[Symbol.dispose]());
