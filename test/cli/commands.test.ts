@@ -595,7 +595,7 @@ const CASES: readonly {
       ],
     },
     shows:
-      /^PEER +STATE +RUNTIME +DYNOS +LOAD +MEMORY +DISK +API +VERSION\n─[^\n]*\npi-1 \* +alive +process +2 +0\.4 +2\.0\/7\.8 GB +20\.0\/30\.0 GB +127\.0\.0\.1:5001 +0\.1\.0\npi-2 +down, draining/,
+      /^PEER +STATE +RUNTIME +DYNOS +LOAD +MEMORY +DISK +API +VERSION\n─[^\n]*\npi-1 \* +alive +process +2 +0\.4 +2\.0\/7\.8 GiB +20\.0\/30\.0 GiB +127\.0\.0\.1:5001 +0\.1\.0\npi-2 +down, draining/,
   },
   {
     line: 'peers',
@@ -632,7 +632,7 @@ const CASES: readonly {
     api: {
       'GET /kith/peers/pi-1': peerOf({ disk: { free_mib: 0, total_mib: 30_720, trouble: 'full' } }),
     },
-    shows: /Dynos: +web\.1 of blog, worker\.2 of shop\n[^]*Disk: +30\.0\/30\.0 GB, full\n/,
+    shows: /Dynos: +web\.1 of blog, worker\.2 of shop\n[^]*Disk: +30\.0\/30\.0 GiB, full\n/,
   },
   {
     line: 'ps --all',

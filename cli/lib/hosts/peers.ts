@@ -22,7 +22,7 @@ export function paintRuntime({ runtime, runtime_down: down }: PeerResource, pain
 }
 
 /**
- * Memory in use, as `1.0/7.8 GB`. Falls back to the memory allotted to dynos if the peer does not report actual use.
+ * Memory in use, as `1.0/7.8 GiB`. Falls back to the memory allotted to dynos if the peer does not report actual use.
  */
 export function formatMemory(peer: PeerResource): string {
   const { memory_mib: all } = peer;
@@ -30,7 +30,7 @@ export function formatMemory(peer: PeerResource): string {
   return all === null || used === null ? '' : formatShare(used, all);
 }
 
-/** Disk usage, as `12.3/29.1 GB` or `29.1/29.1 GB, full`. */
+/** Disk usage, as `12.3/29.1 GiB` or `29.1/29.1 GiB, full`. */
 export function formatDisk({ disk }: PeerResource, paint: Paint): string {
   if (disk === null) return '';
   const taken = formatShare(disk.total_mib - disk.free_mib, disk.total_mib);
@@ -38,7 +38,7 @@ export function formatDisk({ disk }: PeerResource, paint: Paint): string {
 }
 
 function formatShare(usedMiB: number, allMiB: number): string {
-  return `${(usedMiB / 1_024).toFixed(1)}/${(allMiB / 1_024).toFixed(1)} GB`;
+  return `${(usedMiB / 1_024).toFixed(1)}/${(allMiB / 1_024).toFixed(1)} GiB`;
 }
 
 /** Links relayed through a third peer. Both ends report each link, so duplicates are removed. */
