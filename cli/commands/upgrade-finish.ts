@@ -18,7 +18,7 @@ import type { Context } from '../lib/line/context.ts';
 import { checkSubjects, warnIfTurnedOff } from '../lib/hosts/upgrade/check-subjects.ts';
 import { printSteps, printStepsInShort, progressText } from '../lib/hosts/upgrade/print-steps.ts';
 import { listSome } from '../../src/lib/text/list-some.ts';
-import { isRetiredStep } from '../../src/ledger/upgrades/retired-steps.ts';
+import { SETTINGS_AND_RULES } from '../../src/ledger/settings/setting-types.ts';
 
 /** A look may cross the site's uplink. */
 const SITE_POLL_MS = 2_000;
@@ -147,7 +147,7 @@ function onlyNamed(
   // The agent may be newer than this command.
   const kinds = batchesOf(named, () => true).flatMap(({ steps }) => steps.map(kindOf));
   const unknown = names.find(
-    (id) => !isRetiredStep(id) && ![...kinds, ...Object.keys(UPGRADE_STEPS)].includes(kindOf({ id })),
+    (id) => ![...kinds, ...SETTINGS_AND_RULES, ...Object.keys(UPGRADE_STEPS)].includes(kindOf({ id })),
   );
   if (unknown === undefined) return named;
   throw new UsageError(`Unknown step "${unknown}"`, 'See `kith upgrade:finish --dry-run`');

@@ -88,7 +88,8 @@ test('an admin can shorten the week', async () => {
   const { kith } = await blogOf(api);
   expect((await kith('cluster:set log-retention=2d week-of-logs=on')).status).toBe(0);
   expect((await kith('cluster:set week-of-logs=off')).stderr).toContain('log-retention=1d');
-  expect((await kith('upgrade:finish week-of-logs separate-redis:old --confirm upgrade')).status).toBe(0);
+  expect((await kith('upgrade:finish week-of-logs --confirm upgrade')).status).toBe(0);
+  expect((await kith('upgrade:finish web-ports --confirm upgrade')).stderr).toContain('Unknown step');
   for (const value of ['8d', '0h', '3'])
     expect((await kith(`cluster:set log-retention=${value}`)).status).toBe(2);
   expect(logRetentionMs(api.localPeer.view())).toBe(2 * 86_400_000);

@@ -9,7 +9,7 @@ const RETIRED: ReadonlySet<string> = new Set([
   'file-times',
 ]);
 
-/** Ledgers and scripts still name these steps. They count as done, so their open orders are no duty. */
+/** Ledgers and offices still name these steps. They count as done, so their open orders are no duty. */
 export function isRetiredStep(id: string): boolean {
   return RETIRED.has(id.replace(/:.*/s, ''));
 }

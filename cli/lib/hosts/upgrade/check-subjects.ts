@@ -2,7 +2,6 @@ import { kindOf } from '../../../../src/hosts/upgrades/finish/step-lists.ts';
 import { INSTALLATION_STEPS } from '../../../../src/hosts/upgrades/installation-steps.ts';
 import { SERVER_STEPS } from '../../../../src/hosts/upgrades/server-steps.ts';
 import { CLUSTER_SETTINGS } from '../../../../src/ledger/settings/setting-types.ts';
-import { isRetiredStep } from '../../../../src/ledger/upgrades/retired-steps.ts';
 import { FORMER_SETTINGS_FIELD } from '../../../../src/previous-release.ts';
 import { orAbsent } from '../../api/or-absent.ts';
 import { UsageError } from '../../line/cli-error.ts';
@@ -14,7 +13,7 @@ export async function checkSubjects(
   unlisted: readonly string[],
   site: string | null,
 ): Promise<void> {
-  for (const id of unlisted.filter((each) => each.includes(':') && !isRetiredStep(each))) {
+  for (const id of unlisted.filter((each) => each.includes(':'))) {
     if (site !== null)
       context.screen.warn(`${site} lists no step "${id}". It is done, or its name is wrong.`);
     else if (!(await hasSubject(context, id)))
