@@ -1,5 +1,6 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
+import { nulFlaw } from '../../../src/lib/text/is-garbled.ts';
 
 const MIB_MAX = 1;
 const LISTS = ['advertise', 'trust-proxy', 'home'];
@@ -21,7 +22,7 @@ export function readConfigFile(
   try {
     value = JSON.parse(text);
   } catch (cause) {
-    const found = messageOf(cause);
+    const found = nulFlaw(text) ?? messageOf(cause);
     throw new PlatformError('bad_request', `The config file "${path}" is not valid JSON: ${found}`, {
       cause,
     });

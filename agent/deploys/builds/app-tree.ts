@@ -5,6 +5,7 @@ import { PlatformError } from '../../../src/errors.ts';
 import { decodeText } from '../../../src/lib/text/decode-text.ts';
 import { APP_FILES } from '../../../src/deploys/builds/layout/app-folders.ts';
 import { isWithin } from '../../../src/deploys/builds/layout/paths.ts';
+import { nulFlaw } from '../../../src/lib/text/is-garbled.ts';
 
 // These files are normally tiny, but a build can replace them with anything.
 export const TEXT_BYTES_MAX = 1024 * 1024;
@@ -34,6 +35,9 @@ export async function readAppFile(
 
 export async function readIgnoreFile(dir: string, name: string): Promise<string | null> {
   const text = await readAppFile(dir, name);
+  const flaw = nulFlaw(text ?? '');
+  // Its patterns would match nothing, and a static site would serve what they hide.
+  if (flaw !== null) throw new PlatformError('build_failed', `Cannot read ${name}: ${flaw}`);
   if ((text?.match(/^[ \t]*[^#\s]/gm)?.length ?? 0) <= PATTERNS_MAX) return text;
   throw new PlatformError('build_failed', `${name} has more than the limit of ${PATTERNS_MAX} patterns`, {
     hint: 'List folders, or patterns such as *.log, instead of single files',

@@ -9,6 +9,8 @@ import {
 import { misnamedFiles } from '../../../src/lib/names/misnamed-files.ts';
 import { oddSpaceInValue, pasteFlaw } from '../../../src/lib/text/pasted-text.ts';
 import { readAppFile, TEXT_BYTES_MAX } from './app-tree.ts';
+import { decodeText } from '../../../src/lib/text/decode-text.ts';
+import { nulFlaw } from '../../../src/lib/text/is-garbled.ts';
 
 /** `readAppFile` cuts these short. */
 const READ_BY_AGENT = ['Procfile', 'app.json', '.slugignore', '.dockerignore'];
@@ -61,6 +63,8 @@ async function cleanKnown(appDir: string, print: (line: string) => void): Promis
   }
   for (const name of CONVERTED_FILES) {
     await withFile(join(appDir, name), async (file, bytes) => {
+      const flaw = nulFlaw(decodeText(bytes));
+      if (flaw !== null) print(` !     Cannot read ${name}: ${flaw}.`);
       const clean = cleanContent(name, bytes);
       if (clean === null) return;
       await file.truncate();

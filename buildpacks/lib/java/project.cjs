@@ -6,10 +6,12 @@ const BUILD_FILES = { maven: ['pom.xml'], gradle: ['build.gradle', 'build.gradle
 const NOT_MODULES = /^(?:\.|(?:src|target|build|node_modules|buildSrc)$)/;
 const DEPTH_MAX = 3;
 
-/** A missing file counts as empty. */
+/** A missing file counts as empty. A pom.xml may be in UTF-16 and declare that, so Kith does not convert it. */
 function textOf(path) {
   if (!existsSync(path)) return '';
-  return new TextDecoder().decode(readFileSync(path)).replaceAll(/\r\n?/g, '\n');
+  const bytes = readFileSync(path);
+  const text = new TextDecoder({ 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0]] ?? 'utf-8').decode(bytes);
+  return text.replaceAll(/\r\n?/g, '\n');
 }
 
 /** The last value of a key in the text of a .properties file. */

@@ -1,6 +1,6 @@
 import { CONFIG_KEY_PATTERN } from '../../../src/ids.ts';
 import { storedName } from '../../../src/lib/settings/dotted-names.ts';
-import { isGarbled } from '../../../src/lib/text/is-garbled.ts';
+import { isGarbled, nulFlaw } from '../../../src/lib/text/is-garbled.ts';
 import { NAME_HINT, type ConfigVars } from './config-vars.ts';
 import { UsageError } from '../line/cli-error.ts';
 import { overridden, type Pair } from '../../../src/lib/text/overridden.ts';
@@ -33,6 +33,8 @@ type Known = (name: string) => string | undefined;
  * @param warn receives a warning for each key that has several values
  */
 export function parseEnvFile(text: string, source: string, warn?: (warning: string) => void): ConfigVars {
+  const flaw = nulFlaw(text);
+  if (flaw !== null) throw new UsageError(`Cannot read ${source}: ${flaw}`);
   const vars = new Map<string, string>();
   const pairs: Pair[] = [];
   let rest = withLineFeeds(text);

@@ -1,4 +1,4 @@
-import { isGarbled } from '../../lib/text/is-garbled.ts';
+import { isGarbled, nulFlaw } from '../../lib/text/is-garbled.ts';
 import { PlatformError } from '../../errors.ts';
 import { withPasteFlaw } from '../../lib/text/pasted-text.ts';
 
@@ -30,6 +30,9 @@ export function parseProcfile(text: string, onSkip: (reason: string) => void = (
     .entries()) {
     const line = raw.replaceAll('\u00A0', ' ').trim();
     if (line === '' || line.startsWith('#')) continue;
+    const flaw = nulFlaw(line);
+    if (flaw !== null)
+      throw new PlatformError('build_failed', `Cannot read line ${index + 1} of the Procfile: ${flaw}`);
     const [, type, command] = DECLARATION.exec(line) ?? [];
     if (type === undefined || command === undefined) {
       const reason = `Cannot read line ${index + 1} of the Procfile: found "${line.slice(0, 200)}"`;
@@ -37,15 +40,6 @@ export function parseProcfile(text: string, onSkip: (reason: string) => void = (
       onSkip(hasSkipped ? reason : withPasteFlaw(reason, text.replaceAll('\u00A0', ' ')));
       hasSkipped = true;
       continue;
-    }
-    if (line.includes('\0')) {
-      throw new PlatformError(
-        'build_failed',
-        `Cannot read line ${index + 1} of the Procfile: it has a NUL byte`,
-        {
-          hint: 'Save the file as plain text, in UTF-8',
-        },
-      );
     }
     if (isGarbled(line)) {
       throw new PlatformError(

@@ -2,12 +2,13 @@ import { execFileSync } from 'node:child_process';
 import { readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readAppFile } from '../../../agent/deploys/builds/app-tree.ts';
+import { pruneSource, readAppFile } from '../../../agent/deploys/builds/app-tree.ts';
 import { cleanFiles } from '../../../agent/deploys/builds/clean-files.ts';
 import { readConfig } from '../../../agent/boot/config/config.ts';
 import { parseProcfile } from '../../../src/deploys/builds/procfile.ts';
 import { decodeText } from '../../../src/lib/text/decode-text.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
+import { parseEnvFile } from '../../../cli/lib/deploys/env-file.ts';
 
 test('reads files saved by Windows editors and shells', async () => {
   await using dir = await tempDir();
@@ -52,6 +53,19 @@ test('normalizes Windows file names and converts the files to UTF-8', async () =
   expect(await readdir(dir.path)).not.toContain('Gemfile');
 });
 
+test('names the cause for UTF-16 without its mark', async () => {
+  await using dir = await tempDir();
+  const unmarked = (text: string) => Buffer.from(text, 'utf16le');
+  await writeFile(join(dir.path, '.slugignore'), unmarked('secret.txt\r\n'));
+  await writeFile(join(dir.path, 'requirements.txt'), unmarked('flask\r\n'));
+  const lines: string[] = [];
+  await cleanFiles(dir.path, (line) => lines.push(line));
+  expect(lines).toContainEqual(expect.stringMatching(/requirements\.txt: .* in UTF-8/));
+  await expect(pruneSource(dir.path)).rejects.toThrow(/\.slugignore: .* in UTF-8/);
+  expect(() => parseProcfile(decodeText(unmarked('web: x')))).toThrow('in UTF-8');
+  expect(() => parseEnvFile(decodeText(unmarked('A=b')), '.env')).toThrow('in UTF-8');
+});
+
 test('rejects a legacy code page in Procfile commands but not in comments', () => {
   const latin1 = (text: string) => decodeText(Buffer.from(text, 'latin1'));
   expect(parseProcfile(latin1('# caf\xe9\nweb: x'))).toEqual({ web: 'x' });
@@ -64,6 +78,7 @@ test.each([
   ['an added .txt', 'system.properties.txt', 'java.runtime.version=17'],
   ['pasted characters', 'system.properties', '\u200Bjava.runtime.version\u00A0=\u00A0“17”'],
   ['UTF-16', 'system.properties', Buffer.from('\uFEFFjava.runtime.version=17', 'utf16le')],
+  ['UTF-16 in the pom', 'pom.xml', Buffer.from('\uFEFF<java.version>17</java.version>', 'utf16le')],
   ['old Mac line endings', 'system.properties', '# Java\rjava.runtime.version=17\r'],
   ['a million lines', 'system.properties', `${'a=b\n'.repeat(1_000_000)}java.runtime.version=17`],
 ])('reads the Java version despite %s', async (_, name, text) => {

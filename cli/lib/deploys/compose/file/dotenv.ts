@@ -1,4 +1,4 @@
-import { isGarbled } from '../../../../../src/lib/text/is-garbled.ts';
+import { isGarbled, nulFlaw } from '../../../../../src/lib/text/is-garbled.ts';
 import { withPasteFlaw } from '../../../../../src/lib/text/pasted-text.ts';
 import { UsageError } from '../../../line/cli-error.ts';
 import { interpolate, notePasted, type Scope } from './interpolate.ts';
@@ -34,6 +34,8 @@ export function parseDotenv(
   earlier: ReadonlyMap<string, string> = new Map(),
   isRaw = false,
 ): ReadonlyMap<string, string> {
+  const flaw = nulFlaw(text);
+  if (flaw !== null) throw new UsageError(`Cannot read ${file}: ${flaw}`);
   const vars = new Map<string, string>();
   const variables = new Map([...earlier, ...outer.variables]);
   const scope = { ...outer, variables };
