@@ -32,6 +32,7 @@ function found(
   patches: Partial<Record<string, Partial<PeerFacts>>> = {},
   examinations: readonly Examination[] = [],
   unplaced: readonly Unplaced[] = [],
+  format = view.format,
 ): readonly Problem[] {
   const statuses = [attic, barn, cellar].map((peer) => ({
     peer,
@@ -44,7 +45,7 @@ function found(
     }),
   }));
   const all = statuses.map(({ peer }) => examinations.find((each) => each.peer === peer) ?? examined(peer));
-  return diagnose(sightOf(view, statuses, { self: attic, unplaced }), all);
+  return diagnose(sightOf({ ...view, format }, statuses, { self: attic, unplaced }), all);
 }
 
 const examined = (peer: PeerId, aheadMs = 0, problems: readonly Problem[] = []): Examination => ({
@@ -159,6 +160,13 @@ test('reports older data formats under the same version number', () => {
     '"barn" runs an older build of Kith 0.1.0: it has data format 1, others have 3',
     '"cellar" runs an older build of Kith 0.1.0: it has data format 2, others have 3',
   ]);
+});
+
+test("a host that has gone back below the cluster's format ignores its protections", () => {
+  const hosts = { barn: { version: '0.0.1', format: 23 } };
+  expect(found(hosts)).toMatchObject([{ severity: 'warning' }]);
+  const problems = found(hosts, [], [], 24);
+  expect(problems).toMatchObject([{ severity: 'error', hint: expect.stringContaining('limits for ports') }]);
 });
 
 test('reports the clock that differs from the others', () => {

@@ -216,7 +216,8 @@ function oldVersions(view: View, live: readonly PeerFacts[]): readonly Problem[]
         numberOf(facts) === numberOf(newest)
           ? `an older build of Kith ${facts.version}: it has data format ${facts.format}, others have ${newest.format}`
           : `Kith ${facts.version}, others run ${newest.version}`;
-      return problem('version_old', { host: peerRef(view, facts.peer).name, runs });
+      const hasGoneBack = view.format > Math.max(facts.format, OLDEST_FORMAT);
+      return problem('version_old', { host: peerRef(view, facts.peer).name, runs, hasGoneBack });
     });
 }
 

@@ -183,7 +183,7 @@ export const HOST_KINDS = {
   version_old: {
     subject: 'host',
     severity: 'warning',
-    describe: ({ host, runs }: Given<'host', { runs: string | null }>) =>
+    describe: ({ host, runs, hasGoneBack }: Given<'host', { runs: string | null; hasGoneBack?: boolean }>) =>
       runs === null
         ? {
             what: `"${host}" last ran a Kith that is too old to work beside this one, so it counts as down`,
@@ -193,6 +193,10 @@ export const HOST_KINDS = {
             what: `"${host}" runs ${runs}`,
             hint: 'See `kith upgrade:status`. Until all hosts have upgraded, new features and protections wait',
             remedy: { type: 'upgrade' },
+            ...(hasGoneBack === true && {
+              severity: 'error',
+              hint: "It ignores the cluster's new protections, such as limits for ports. Upgrade it with `kith upgrade`, or stop it",
+            }),
           },
   },
   upgrade_unfinished: {
