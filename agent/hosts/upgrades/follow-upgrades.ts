@@ -13,6 +13,7 @@ import { agreesToTurn, isFinal, planUpgrade, votersOf } from '../../../src/ledge
 import { NOTE_LENGTH_MAX, type Upgrade } from '../../../src/ledger/upgrades/upgrade-types.ts';
 import { type ServerApps, watchedServers } from '../../../src/api/servers/watched-servers.ts';
 import { holdsNextTurn } from '../../../src/hosts/upgrades/holds-next-turn.ts';
+import { BUILD } from '../../lib/own-build.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
@@ -99,7 +100,12 @@ function stepper(parts: UpgradeParts): () => Promise<boolean> {
 function openUpgrade(parts: UpgradeParts): Upgrade | null {
   const { self } = parts.localPeer;
   const { upgrade } = parts.localPeer.view();
-  if (upgrade === null || isFinal(upgrade.reports.get(self)?.stage)) return null;
+  const stage = upgrade?.reports.get(self)?.stage;
+  if (upgrade === null || stage === 'done') return null;
+  // After a failure, an admin may have installed the version on every host.
+  if (upgrade.version === BUILD && parts.localPeer.peers().every(({ facts }) => facts?.version === BUILD))
+    return upgrade;
+  if (isFinal(stage)) return null;
   return planUpgrade(upgrade, self, parts.localPeer.peers()) === 'rest' ? null : upgrade;
 }
 

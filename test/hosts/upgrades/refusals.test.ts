@@ -41,6 +41,7 @@ import { tempDir } from '../../helpers/temp-dir.ts';
 import { blobId, testSigner } from '../../ledger/builders.ts';
 import { BROKEN, packAgent } from './packages.ts';
 import { testChores } from '../../helpers/chores.ts';
+import { BUILD } from '../../../agent/lib/own-build.ts';
 
 const BY = { user: 'kith', request: null };
 const OTHER = testSigner(1).peer;
@@ -134,6 +135,24 @@ test('does not keep a version on trial that is not the running one', async () =>
   await settleTrial(parts);
   expect(readChoice(dir)).toMatchObject({ current: PREVIOUS, trial: null, failure: { upgrade: TARGET.id } });
 });
+
+test.for([
+  [BUILD, 'done'],
+  ['0.0.1', 'failed'],
+] as const)(
+  'a failure ends only once all hosts run the version: beside %s it is %s',
+  async ([version, stage]) => {
+    const { localPeer, report, follow } = await setUp();
+    localPeer.write({ type: 'upgrade.set', target: null }, BY);
+    localPeer.write({ type: 'upgrade.set', target: { ...TARGET, version: BUILD } }, BY);
+    report(localPeer.self, 'failed');
+    localPeer.statuses.length = 0;
+    localPeer.announce({ version: BUILD });
+    localPeer.announce({ peer: OTHER, version });
+    await follow();
+    expect(localPeer.view().upgrade?.reports.get(localPeer.self)?.stage).toBe(stage);
+  },
+);
 
 test('goes back if the new router did not start', async () => {
   const { dir, parts, follow } = await setUp();
