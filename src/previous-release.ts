@@ -33,6 +33,9 @@ export function ignoresPortLimits(cluster: { readonly format?: number }): boolea
   return cluster.format === undefined;
 }
 
+/** 0.24.0 does not list these steps, so they would look done. */
+export const NEWER_STEPS: readonly string[] = ['new-features', 'close-ports'];
+
 /** 0.24.0 cannot load a bundle that builds on an annotated tag, which its own releases may name. */
 export function canBeBundleBase(gitType: string | null): boolean {
   return gitType === 'commit';

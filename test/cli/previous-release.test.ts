@@ -34,3 +34,9 @@ test('upgrade:finish reads there too that a setting was turned off', async () =>
   const { stderr } = await kith('upgrade:finish private-names --confirm upgrade');
   expect(stderr).toContain('private-names was turned off');
 });
+
+test('a step that it does not know does not count as done', async () => {
+  const { kith } = await previousAgent();
+  const stderr = expect.stringContaining('does not know the step close-ports');
+  expect(await kith('upgrade:finish close-ports --confirm upgrade')).toMatchObject({ status: 1, stderr });
+});

@@ -2,10 +2,11 @@ import { kindOf } from '../../../../src/hosts/upgrades/finish/step-lists.ts';
 import { INSTALLATION_STEPS } from '../../../../src/hosts/upgrades/installation-steps.ts';
 import { SERVER_STEPS } from '../../../../src/hosts/upgrades/server-steps.ts';
 import { CLUSTER_SETTINGS } from '../../../../src/ledger/settings/setting-types.ts';
-import { FORMER_SETTINGS_FIELD } from '../../../../src/previous-release.ts';
+import { FORMER_SETTINGS_FIELD, NEWER_STEPS } from '../../../../src/previous-release.ts';
 import { orAbsent } from '../../api/or-absent.ts';
-import { UsageError } from '../../line/cli-error.ts';
+import { CliError, UsageError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
+import { FINISH_HINT } from '../../../../src/upgraded.ts';
 
 /** Tells a mistyped id from that of a step that is done. An office does not know its sites' servers and hosts. */
 export async function checkSubjects(
@@ -13,6 +14,9 @@ export async function checkSubjects(
   unlisted: readonly string[],
   site: string | null,
 ): Promise<void> {
+  const tooNew = unlisted.find((id) => NEWER_STEPS.includes(id));
+  if (tooNew !== undefined && site === null && (await context.api.get('/kith/cluster')).format === undefined)
+    throw new CliError(`This host's Kith does not know the step ${tooNew}`, { hint: FINISH_HINT });
   for (const id of unlisted.filter((each) => each.includes(':'))) {
     if (site !== null)
       context.screen.warn(`${site} lists no step "${id}". It is done, or its name is wrong.`);
