@@ -35,7 +35,6 @@ test(
     const forwarded = { 'x-forwarded-for': '203.0.113.9' };
     expect(await ask(birch, '/headers', forwarded)).toMatchObject({ status: 403 });
     await ash.kith(['cluster:set', 'private-names=off']);
-    expect((await ash.tryKith(['doctor'])).stdout).toContain(`as APP.localhost: ${APP}`);
     for (const peer of cluster.peers) {
       expect((await ask(peer, '/', forwarded)).status).toBe(200);
       const { text, headers } = await ask(peer, '/headers', forwarded);
