@@ -12,7 +12,7 @@ import type { SiteToken } from '../sites/link/invite-token.ts';
 const EXPECTED: readonly (keyof View)[] = [
   ...(['cluster', 'clusterName', 'ca', 'dataKey', 'issued', 'timeline', 'requests', 'known'] as const),
   ...(['settings', 'unmigrated', 'policyAtFounding', 'steps', 'webPorts', 'stacks', 'stackOrder'] as const),
-  ...(['members', 'tokens', 'users', 'protection', 'sites'] as const),
+  ...(['format', 'members', 'tokens', 'users', 'protection', 'sites'] as const),
 ];
 
 export type Provenance = {

@@ -7,9 +7,11 @@ import { newSeed, signerOf } from '../../agent/sites/lib/link-keys.ts';
 import { lossNote } from '../../agent/hosts/store/damage-notes.ts';
 import { emptyFold } from '../../src/ledger/fold.ts';
 import type { View } from '../../src/ledger/view.ts';
-import { needsFreshKeys } from '../../src/peer/fresh-keys.ts';
+import { isUnused, needsFreshKeys } from '../../src/peer/fresh-keys.ts';
 import { formatSiteInvite } from '../../src/sites/link/invite-token.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
+import { cluster, MIGRATE, oldCluster } from '../ledger/builders.ts';
+import { FORMAT } from '../../src/ledger/format.ts';
 
 const terms = {
   site: '11111111-1111-4111-8111-111111111111',
@@ -41,6 +43,13 @@ test.for([
   { isCopy: false, isFounder: true, hasLogin: false, isFresh: false },
 ])('only the original may keep its keys: %o', (given) => {
   expect(needsFreshKeys(viewWith(), terms, given)).toBe(given.isFresh);
+});
+
+test('a new cluster counts as unused, and so does an old one after its upgrade', () => {
+  const [[fresh], [old]] = [cluster(1), oldCluster(1)];
+  old!.run(MIGRATE);
+  old!.run({ type: 'cluster.format', format: FORMAT });
+  expect([fresh!, old!].map(({ view }) => isUnused(view, terms))).toEqual([true, true]);
 });
 
 test('an unused box is erased once, however often it starts', async () => {
