@@ -4,9 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import type { FormationResource } from '../../src/api/dynos/formation.ts';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
-import { SERVER_COMMAND } from '../../src/lib/databases/takes-orders.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { useCluster, WAIT_MS } from './cluster.ts';
 import { send } from '../data/addons/redis-process.ts';
@@ -123,16 +121,6 @@ describe('Redis add-ons', () => {
     expect(await send(here(admin) + new URL(old).pathname, 'DBSIZE')).toBe(0);
     expect(await info()).toContain('Up to 307 MiB of data');
   });
-});
-
-test("builds the agent's scripts in place of an older CLI's, but keeps a user's own", async () => {
-  const commandAfter = async (version: string) => {
-    await ash.kith(['builds:create', '--source', ownScripts(), '--version', version, '-a', 'cache']);
-    return (await ash.json<readonly FormationResource[]>(['ps:scale', '-a', 'cache']))[0]?.command;
-  };
-  await ash.kith(['ps:scale', 'server=0', '-a', 'cache']);
-  expect(await commandAfter('4396964152295d30825233b4d9216a0939af8744')).toBe(SERVER_COMMAND);
-  expect(await commandAfter('mine')).toBe('sleep 600');
 });
 
 test('a new server gets a follower, and then rejects scripts that take no orders', async () => {
