@@ -47,7 +47,7 @@ test('a joining host serves nothing until it has the whole ledger, resumes after
   const outcast = host('outcast');
   const failure = outcast.start({ args: joinArgs }).catch(String);
   await eventually(() => link.bytes > link.bytesMax);
-  await founder.kith(['peers:remove', 'outcast', '--confirm', 'outcast']);
+  await founder.kith(['peers:remove', 'outcast', '--force', '--confirm', 'outcast']);
   link.bytesMax = Infinity;
   expect(await failure).toContain('exited with status 1');
   expect(await readFile(`${outcast.dir}.log`, 'utf8')).toContain('this host was removed');
