@@ -1,17 +1,17 @@
+import type { DatabaseEngine } from '../src/lib/databases/engines.ts';
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Engine } from '../src/ledger/volumes/roles-types.ts';
 
 export const SERVER_BUILDPACK = 'procfile';
 
 /** The source of a database server, which ships with Kith. */
-export function scriptsFolder(engine: Engine): string {
+export function scriptsFolder(engine: DatabaseEngine): string {
   return join(import.meta.dirname, '..', 'services', engine);
 }
 
 /** Hashes the source files, to detect a deploy made by a different version of Kith. */
-export async function scriptsVersion(engine: Engine): Promise<string> {
+export async function scriptsVersion(engine: DatabaseEngine): Promise<string> {
   const entries = await readdir(scriptsFolder(engine), { recursive: true, withFileTypes: true });
   const files = entries
     .filter((entry) => entry.isFile())

@@ -1,6 +1,7 @@
+import { serverKind } from '../../src/lib/databases/engines.ts';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { PROVIDER_VAR, serverKind, serverVolume } from '../../src/lib/databases/servers.ts';
+import { PROVIDER_VAR, serverVolume } from '../../src/lib/databases/servers.ts';
 import { REPLICATION_TYPE, SERVER_COMMAND } from '../../src/lib/databases/takes-orders.ts';
 import type { DynoLife } from '../../src/dynos/life/types.ts';
 import type { DynoId, ProcessType } from '../../src/ids.ts';

@@ -1,9 +1,10 @@
+import { serverKind } from '../../src/lib/databases/engines.ts';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { View } from '../../src/ledger/view.ts';
 import { takeoverOf } from '../../src/api/survival/takeover.ts';
 import { ownedVolumes } from '../../src/api/data/volume.ts';
-import { serverKind, isMarkedExtra, PROVIDER_VAR } from '../../src/lib/databases/servers.ts';
+import { isMarkedExtra, PROVIDER_VAR } from '../../src/lib/databases/servers.ts';
 import { appOfKept, lostMsOfKept } from '../../src/api/data/kept-copy.ts';
 import { keptFolders, type LocalCopy } from '../lib/files/disk-copies.ts';
 import type { Given, Problem } from '../../src/monitoring/problems/problem-types.ts';

@@ -1,8 +1,9 @@
+import { ENGINES } from '../../src/lib/databases/engines.ts';
 import { localZone } from '../../src/dynos/schedule/local-zone.ts';
 import type { BackupScheduleResource } from '../../src/api/data/backup.ts';
 import type { BodyAt } from '../../src/api/client.ts';
 import { type Fields, parseTarget, PASSPHRASE_HELP, readChangedPassphrase } from '../lib/data/backups.ts';
-import { findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
+import { findDatabase } from '../lib/data/databases/databases.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
@@ -107,6 +108,6 @@ async function subjectOf(
     throw new UsageError(
       `Expected "cluster", "database [NAME]" or "volume NAME", got "${[type, name].join(' ').trim()}"`,
     );
-  const addon = await findDatabase(context, POSTGRESQL, name);
+  const addon = await findDatabase(context, ENGINES.postgresql, name);
   return { type, app: addon.app.name, name: addon.id };
 }

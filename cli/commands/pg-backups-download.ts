@@ -1,7 +1,8 @@
+import { ENGINES } from '../../src/lib/databases/engines.ts';
 import { posix } from 'node:path';
 import { hideFromGit } from '../lib/deploys/hide-from-git.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { DUMP_MS, dumpPath, findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
+import { DUMP_MS, dumpPath, findDatabase } from '../lib/data/databases/databases.ts';
 import { dumpNameAtSite } from '../lib/data/databases/dump-name.ts';
 import { saveNewBackup } from '../lib/data/backups.ts';
 import { localPath } from '../lib/local-name.ts';
@@ -17,7 +18,7 @@ export default defineCommand({
   examples: ['kith pg:backups:download -a blog -o monday.dump'],
   async run(context) {
     const { api, screen, args, flags } = context;
-    const addon = await findDatabase(context, POSTGRESQL, args.addon);
+    const addon = await findDatabase(context, ENGINES.postgresql, args.addon);
     const name = context.site === null ? addon.name : dumpNameAtSite(addon, args.addon);
     const file =
       flags.output ??

@@ -1,10 +1,11 @@
+import { ENGINES } from '../../src/lib/databases/engines.ts';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { ApiError, CliError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { ask, confirm } from '../lib/line/confirm.ts';
-import { DUMP_MS, dumpPath, findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
+import { DUMP_MS, dumpPath, findDatabase } from '../lib/data/databases/databases.ts';
 import { mustHaveFormat } from '../lib/data/databases/dump-format.ts';
 import { LOAD_FLAGS, loadFields, mustSuitLoad } from '../lib/data/databases/load-flags.ts';
 import type { Warned } from '../../src/api/data/volume.ts';
@@ -43,7 +44,7 @@ export default defineCommand({
     // Without a reset, the status is that of other restores that the peer rejects.
     if ('size' in found && (flags.reset || found.isFile()))
       await mustHaveFormat(path, args.file, 'custom', flags.reset ? 1 : 2);
-    const addon = await findDatabase(context, POSTGRESQL, args.addon);
+    const addon = await findDatabase(context, ENGINES.postgresql, args.addon);
     const loss = flags['keep-others']
       ? "overwrites the dump's tables"
       : flags.reset

@@ -1,4 +1,4 @@
+import { ENGINES } from '../../src/lib/databases/engines.ts';
 import { rotateCommand } from '../lib/data/databases/database-commands.ts';
-import { POSTGRESQL } from '../lib/data/databases/databases.ts';
 
-export default rotateCommand(POSTGRESQL);
+export default rotateCommand(ENGINES.postgresql);

@@ -1,4 +1,5 @@
-import { findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
+import { ENGINES } from '../../src/lib/databases/engines.ts';
+import { findDatabase } from '../lib/data/databases/databases.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -18,7 +19,7 @@ export default defineCommand({
     const { api, screen, args, flags } = context;
     if (!/^\d{1,9}$/.test(args.pid)) throw new UsageError(`Expected a process id, got "${args.pid}"`);
     const pid = Number(args.pid);
-    const addon = await findDatabase(context, POSTGRESQL, args.addon);
+    const addon = await findDatabase(context, ENGINES.postgresql, args.addon);
     await screen.finalStep(
       `${flags.force ? 'Closing' : 'Cancelling the statement of'} connection ${pid}`,
       () => api.post(`/kith/addons/${addon.id}/actions/kill`, { pid, force: flags.force }),

@@ -1,5 +1,6 @@
+import { ENGINES } from '../../src/lib/databases/engines.ts';
 import { orAbsent } from '../lib/api/or-absent.ts';
-import { findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
+import { findDatabase } from '../lib/data/databases/databases.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
@@ -19,7 +20,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags } = context;
     const count = parseCount('num', flags.num, 10);
-    const addon = await findDatabase(context, POSTGRESQL, args.addon);
+    const addon = await findDatabase(context, ENGINES.postgresql, args.addon);
     const server = await orAbsent(api.get(`/kith/addons/${addon.id}/server`));
     if (server?.accepts_writes === false)
       throw new CliError(`The server of ${addon.name} is down`, {

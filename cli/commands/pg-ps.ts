@@ -1,4 +1,5 @@
-import { findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
+import { ENGINES } from '../../src/lib/databases/engines.ts';
+import { findDatabase } from '../lib/data/databases/databases.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -7,7 +8,7 @@ export default defineCommand({
   details: 'Idle connections come last. This also works while the app uses all connections of its plan.',
   async run(context) {
     const { api, screen, args } = context;
-    const addon = await findDatabase(context, POSTGRESQL, args.addon);
+    const addon = await findDatabase(context, ENGINES.postgresql, args.addon);
     const found = await api.get(`/kith/addons/${addon.id}/connections`);
     if (screen.isJson) return screen.json(found);
     const { connections, limit } = found;

@@ -1,10 +1,11 @@
+import { ENGINES } from '../../src/lib/databases/engines.ts';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { mkdtempDisposable, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { isAbsolute, join, posix, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { postgresEnvironment } from '../../src/data/databases/postgres-environment.ts';
-import { addressOf, findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
+import { addressOf, findDatabase } from '../lib/data/databases/databases.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { needsDyno, runDatabaseClient, type DatabaseClient } from '../lib/data/databases/database-client.ts';
 import { mustHaveFormat } from '../lib/data/databases/dump-format.ts';
@@ -67,8 +68,8 @@ export default defineCommand({
   async run(context) {
     const { api, args } = context;
     const { command: commands, file: files } = context.flags;
-    const addon = await findDatabase(context, POSTGRESQL, args.addon);
-    const url = await addressOf(api, addon, POSTGRESQL);
+    const addon = await findDatabase(context, ENGINES.postgresql, args.addon);
+    const url = await addressOf(api, addon, ENGINES.postgresql);
     const steps = stepsOf(context.given);
     const client = {
       addon: addon.id,

@@ -1,7 +1,8 @@
+import { ENGINES } from '../../src/lib/databases/engines.ts';
 import { prepareRollback } from '../../src/api/data/prepare-rollback.ts';
 import { formatTime } from '../../src/lib/text/zoned-time.ts';
 import { createBeside } from '../lib/data/databases/create-beside.ts';
-import { DUMP_MS, findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
+import { DUMP_MS, findDatabase } from '../lib/data/databases/databases.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
@@ -29,7 +30,7 @@ export default defineCommand({
     if (isInPlace && flags.as !== undefined) throw new UsageError('Use either --as or --in-place');
     if (!isInPlace && flags.confirm !== undefined)
       throw new UsageError('--confirm applies only to --in-place');
-    const addon = await findDatabase(context, POSTGRESQL, args.addon);
+    const addon = await findDatabase(context, ENGINES.postgresql, args.addon);
     const app = addon.app.name;
     const asked = { addon: addon.id, to: flags.to, zone: localZone(), now: Date.now };
     const { checked, loadInto } = await prepareRollback(api, asked, { timeoutMs: DUMP_MS });

@@ -1,7 +1,8 @@
+import { ENGINES } from '../../src/lib/databases/engines.ts';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { databaseIn } from '../../src/data/databases/redis/database-zero.ts';
-import { addressOf, findDatabase, REDIS } from '../lib/data/databases/databases.ts';
+import { addressOf, findDatabase } from '../lib/data/databases/databases.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { needsDyno, runDatabaseClient, type DatabaseClient } from '../lib/data/databases/database-client.ts';
 import { packSqlFiles } from '../lib/data/databases/sql-files.ts';
@@ -23,8 +24,8 @@ export default defineCommand({
   examples: ['kith redis:cli -a blog', 'kith redis:cli -a blog REDIS GET visits'],
   async run(context) {
     const { api, args } = context;
-    const addon = await findDatabase(context, REDIS, args.addon);
-    const url = await addressOf(api, addon, REDIS);
+    const addon = await findDatabase(context, ENGINES.redis, args.addon);
+    const url = await addressOf(api, addon, ENGINES.redis);
     const words = [
       '-h',
       url.hostname.replace(/^\[|\]$/g, ''),

@@ -1,4 +1,4 @@
+import { ENGINES } from '../../src/lib/databases/engines.ts';
 import { rotateCommand } from '../lib/data/databases/database-commands.ts';
-import { REDIS } from '../lib/data/databases/databases.ts';
 
-export default rotateCommand(REDIS);
+export default rotateCommand(ENGINES.redis);

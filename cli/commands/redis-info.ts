@@ -1,4 +1,4 @@
+import { ENGINES } from '../../src/lib/databases/engines.ts';
 import { infoCommand } from '../lib/data/databases/database-commands.ts';
-import { REDIS } from '../lib/data/databases/databases.ts';
 
-export default infoCommand(REDIS);
+export default infoCommand(ENGINES.redis);

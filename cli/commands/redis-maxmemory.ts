@@ -1,5 +1,6 @@
+import { ENGINES } from '../../src/lib/databases/engines.ts';
 import { POLICIES } from '../../src/data/databases/redis/plans.ts';
-import { findDatabase, REDIS } from '../lib/data/databases/databases.ts';
+import { findDatabase } from '../lib/data/databases/databases.ts';
 import { BUILD_MS } from '../lib/data/databases/server-build.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { redisFacts } from '../lib/data/databases/redis-facts.ts';
@@ -13,7 +14,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args } = context;
     const { policy } = context.flags;
-    const { id, name } = await findDatabase(context, REDIS, args.addon);
+    const { id, name } = await findDatabase(context, ENGINES.redis, args.addon);
     const path = `/kith/addons/${id}/redis` as const;
     const redis = await (policy === undefined
       ? api.get(path)

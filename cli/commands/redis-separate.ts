@@ -1,7 +1,8 @@
+import { ENGINES } from '../../src/lib/databases/engines.ts';
 import type { AddonResource } from '../../src/api/addons/addon.ts';
 import type { RedisResource } from '../../src/api/addons/redis.ts';
 import { poll } from '../lib/api/poll.ts';
-import { findDatabase, REDIS } from '../lib/data/databases/databases.ts';
+import { findDatabase } from '../lib/data/databases/databases.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
@@ -22,10 +23,11 @@ export default defineCommand({
     const addons = flags.all
       ? (await api.get('/addons'))
           .filter(
-            ({ addon_service: service, state }) => service.name === REDIS.service && state === 'provisioned',
+            ({ addon_service: service, state }) =>
+              service.name === ENGINES.redis.provider && state === 'provisioned',
           )
           .sort((a, b) => b.created_at.localeCompare(a.created_at))
-      : [await findDatabase(context, REDIS, args.addon)];
+      : [await findDatabase(context, ENGINES.redis, args.addon)];
     const results = [];
     for (const addon of addons) {
       const redis = await screen.progress(

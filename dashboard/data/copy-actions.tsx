@@ -1,9 +1,9 @@
+import { ENGINES } from '../../src/lib/databases/engines.ts';
 import type { VNode } from 'preact';
 import type { CopyResource } from '../../src/api/data/copy.ts';
 import { deletionOf } from '../../src/api/data/copy-deletion.ts';
 import type { OtherCopyResource } from '../../src/api/data/other-copy-types.ts';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
-import { ENGINE_NAMES } from '../../src/api/servers/engines.ts';
 import { filesLink } from '../files/links.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
@@ -99,7 +99,7 @@ function RestoreOther({ copy, apps }: Props<OtherCopyResource>): VNode | null {
   const owner = apps.find((each) => copy.apps.some((app) => app.id === each.id));
   if (kind === 'app') return <RestoreDestroyed id={id} />;
   if (engine !== null)
-    return mayAdminister() ? <OpenKept copy={copy} service={ENGINE_NAMES[engine].provider} /> : null;
+    return mayAdminister() ? <OpenKept copy={copy} service={ENGINES[engine].provider} /> : null;
   if (copy.dyno !== undefined)
     return owner?.may.restore_data === true && (paths?.length !== 0 || copy.uncopied === true) ? (
       <PutBack copy={copy} app={owner.name} />

@@ -1,7 +1,7 @@
+import { ALL_ENGINES } from '../../src/lib/databases/engines.ts';
 import type { DataResource } from '../../src/api/inventory/inventory-types.ts';
 import type { OtherCopyResource } from '../../src/api/data/other-copy-types.ts';
 import { DATA_NOUNS } from '../../src/api/inventory/describe-data.ts';
-import { ENGINE_NAMES } from '../../src/api/servers/engines.ts';
 import { plainAddon, plainWords } from '../lib/plain-words.ts';
 
 /** `shop's database` or `shop's volume "uploads"`. */
@@ -27,7 +27,7 @@ export function copyName({ kind, apps: [app], name, subject, dyno }: OtherCopyRe
 }
 
 export function volumeName(volume: string, app: string): string {
-  const engine = Object.values(ENGINE_NAMES).find(({ provider }) => provider === app);
+  const engine = ALL_ENGINES.find(({ provider }) => provider === app);
   return engine === undefined ? `${app}'s volume "${volume}"` : `The ${engine.title} server`;
 }
 

@@ -1,6 +1,6 @@
+import { ALL_ENGINES, ENGINES } from '../../src/lib/databases/engines.ts';
 import type { VNode } from 'preact';
 import type { AddonResource } from '../../src/api/addons/addon.ts';
-import { ENGINE_NAMES } from '../../src/api/servers/engines.ts';
 import type { ServerStatus } from '../../src/api/servers/status-types.ts';
 import type { AppProps } from '../app/props.ts';
 import { api } from '../lib/api.ts';
@@ -24,7 +24,6 @@ import { plainAddon } from '../lib/plain-words.ts';
 
 type Props = AppProps & { readonly addon: AddonResource };
 
-const ENGINES = Object.values(ENGINE_NAMES);
 const STATES = {
   provisioning: 'starting',
   provisioned: 'ready',
@@ -36,7 +35,7 @@ export function Databases({ app }: AppProps): VNode {
   const addons = useResource(`/apps/${app.id}/addons`, { everyMs: 2_000 });
   const servers = useResource(`/kith/apps/${app.id}/servers`, { everyMs: 2_000 }).data ?? [];
   const serverOf = ({ addon_service: service }: AddonResource): ServerStatus | undefined => {
-    const [only, ...others] = servers.filter(({ engine }) => ENGINE_NAMES[engine].provider === service.name);
+    const [only, ...others] = servers.filter(({ engine }) => ENGINES[engine].provider === service.name);
     // With several, their own cards tell which one is down.
     return others.length === 0 ? only : undefined;
   };
@@ -63,7 +62,7 @@ function AddonCard({ app, addon, server }: Props & { readonly server: ServerStat
   const { id, name, state, plan } = addon;
   const isOwn = addon.app.id === app.id;
   const hasDumps =
-    isOwn && state === 'provisioned' && addon.addon_service.name === ENGINE_NAMES.postgresql.provider;
+    isOwn && state === 'provisioned' && addon.addon_service.name === ENGINES.postgresql.provider;
   const progress = useProgress(addon);
   const isUp = hasDumps && server?.accepts_writes !== false;
   const { data, error } = useResource(isUp ? `/kith/addons/${id}/postgres` : null, { everyMs: 10_000 });
@@ -107,7 +106,7 @@ function AddonCard({ app, addon, server }: Props & { readonly server: ServerStat
 /** What an add-on that is not ready waits for. */
 function useProgress(addon: AddonResource): string | undefined {
   const isPending = addon.state === 'provisioning';
-  const needsStack = isPending && ENGINES.some(({ provider }) => provider === addon.addon_service.name);
+  const needsStack = isPending && ALL_ENGINES.some(({ provider }) => provider === addon.addon_service.name);
   const stacks = useResource(needsStack ? '/kith/stacks' : null).data;
   if (!isPending) return undefined;
   if (stacks?.awaited == null) return addon.provision_message ?? undefined;
@@ -122,7 +121,7 @@ function Add({ app }: AppProps): VNode {
       <Select
         label="Kind"
         name="plan"
-        options={ENGINES.map(({ provider, title }) => ({ value: provider, label: title }))}
+        options={ALL_ENGINES.map(({ provider, title }) => ({ value: provider, label: title }))}
       />
       <More>
         <Field label="Prefix of the config var" name="prefix" hint="CACHE gives CACHE_URL." isOptional />
@@ -145,7 +144,7 @@ function Destroy({ app, addon: { id, name, addon_service: service } }: Props): V
       <p>
         This destroys {plainAddon(name, app.name)} with all its data, and restarts {app.name} without it.
       </p>
-      {ENGINES.some(({ provider }) => provider === service.name) && (
+      {ALL_ENGINES.some(({ provider }) => provider === service.name) && (
         <p>A last dump stays under Backups for a week.</p>
       )}
     </DialogButton>

@@ -1,7 +1,7 @@
+import { ALL_ENGINES } from '../../src/lib/databases/engines.ts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { CopyResource } from '../../src/api/data/copy.ts';
-import { ENGINE_NAMES } from '../../src/api/servers/engines.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
 import { Dialog, Opener, type Opened } from '../parts/dialog.tsx';
@@ -56,7 +56,7 @@ function Overwrite({ copy, ...opened }: Props & Opened): VNode {
       </p>
       {copy.error !== null && <Notice tone="warning" message="This backup is partial" hint={copy.error} />}
       {type === 'cluster' && <VolumeChoice app={app} onChange={setApp} />}
-      {Object.values(ENGINE_NAMES).some(({ provider }) => provider === app) && (
+      {ALL_ENGINES.some(({ provider }) => provider === app) && (
         <Notice tone="warning" message="This volume holds the databases of all apps that use this server" />
       )}
       {type === 'database' ? (

@@ -1,6 +1,7 @@
+import { ENGINES } from '../../src/lib/databases/engines.ts';
 import type { VNode } from 'preact';
 import { describeServer } from '../../src/api/servers/describe-server.ts';
-import { ENGINE_NAMES, serverKey } from '../../src/api/servers/engines.ts';
+import { serverKey } from '../../src/api/servers/engines.ts';
 import type { ServerStatus } from '../../src/api/servers/status-types.ts';
 import { api } from '../lib/api.ts';
 import { mayAdminister } from '../lib/rights.ts';
@@ -15,7 +16,7 @@ const PROMOTION = 'when an admin promotes the follower';
 /** A database server that an app uses or runs. */
 export function ServerCard({ status }: { readonly status: ServerStatus }): VNode {
   const { app, primary, follower, accepts_writes: isUp } = status;
-  const [provider, { title }] = [serverKey(status), ENGINE_NAMES[status.engine]];
+  const [provider, { title }] = [serverKey(status), ENGINES[status.engine]];
   const remove = (): Promise<unknown> => api.put(`/kith/providers/${provider}/follower`, { enabled: false });
   return (
     <Card

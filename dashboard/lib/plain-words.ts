@@ -2,8 +2,8 @@
  * The API's sentences keep Heroku's words, because clients compare them. This rewrites them for people.
  * Commands in backticks and users' text in quotes stay as they are.
  */
+import { ALL_ENGINES } from '../../src/lib/databases/engines.ts';
 import type { AddonResource } from '../../src/api/addons/addon.ts';
-import { ENGINE_NAMES } from '../../src/api/servers/engines.ts';
 import { capitalised, formatMoment, formatRelative } from './format.ts';
 
 /** `at` is the exact time that `text` stands for. */
@@ -66,7 +66,7 @@ export function plainAddon(name: string, owner?: string): string {
 
 /** `PostgreSQL server` for the app that runs it. Other apps keep their names. */
 export function plainApp(name: string): string {
-  const engine = Object.values(ENGINE_NAMES).find(({ provider }) => provider === name);
+  const engine = ALL_ENGINES.find(({ provider }) => provider === name);
   return engine === undefined ? name : `${engine.title} server`;
 }
 

@@ -1,7 +1,7 @@
+import type { ServerKind } from '../lib/databases/engines.ts';
 import type { Readable } from 'node:stream';
 import type { Server } from '../api/servers/server-status.ts';
 import type { ScriptsVerdict } from '../data/databases/setup/judge-scripts.ts';
-import type { ServerKind } from '../lib/databases/servers.ts';
 import type { ServerWish, SetupProgress, SetupStep } from '../data/databases/setup/setup-types.ts';
 import type { AppId, PeerId } from '../ids.ts';
 import type { Addon } from '../ledger/addons/addon-types.ts';

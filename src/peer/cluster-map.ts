@@ -2,6 +2,7 @@
  * The dashboard's map. It predicts nothing itself: each wait comes from the part that decides it.
  * What has moved needs no record, because the last facts of a lost host still list what it ran.
  */
+import { ENGINES } from '../lib/databases/engines.ts';
 import type { Claim, Unplaced, WantedSlot } from '../dynos/placement/types.ts';
 import { boundTo, wantedSlots } from '../dynos/placement/wanted.ts';
 import type { DynoFact, PeerFacts } from '../facts.ts';
@@ -22,7 +23,6 @@ import { volumesOf } from '../api/data/volume.ts';
 import { isJoining } from '../api/hosts/joining.ts';
 import { peerResources, type PeerResource } from '../api/hosts/peer.ts';
 import { isInSyncNow } from '../api/servers/describe-server.ts';
-import { ENGINE_NAMES } from '../api/servers/engines.ts';
 import type { WatchedServer } from '../api/servers/watched-servers.ts';
 import { liveCopyOf } from '../api/survival/live-copy.ts';
 import type { MapHost, MapItem, MapResource, MapWait } from '../api/monitoring/map-types.ts';
@@ -177,7 +177,7 @@ function databaseItems(scene: Scene, server: WatchedServer): readonly MapItem[] 
   const apps = scene.apps.filter(({ id }) => users.some((user) => user.id === id)).map(({ name }) => name);
   if (apps.length === 0 && !scene.seesCluster) return [];
   const writer = writerOf(volume);
-  const item = { id: volume.id, kind: 'database', name: ENGINE_NAMES[engine].title, apps } as const;
+  const item = { id: volume.id, kind: 'database', name: ENGINES[engine].title, apps } as const;
   const from = lostFacts(scene).find(
     (facts) =>
       facts.peer !== writer &&

@@ -107,6 +107,7 @@ export const NEEDS = {
     packages: { lxcfs: program('lxcfs') },
     check: `${IS_ROOT} && test -c /dev/fuse && unshare --time true`,
   },
+  mariadb: { packages: { 'mariadb-server': program('mariadbd'), 'mariadb-client': program('mariadb-dump') } },
   netlab: {
     packages: {
       iproute2: program('ip'),

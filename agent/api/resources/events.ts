@@ -1,6 +1,6 @@
+import { ENGINES } from '../../../src/lib/databases/engines.ts';
 import { eventEndpoints, eventsQuery } from '../../../src/api/endpoints/events.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
-import { ENGINE_NAMES } from '../../../src/api/servers/engines.ts';
 import { addonsOn } from '../../../src/data/databases/redis/extra-servers.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import { route } from '../router.ts';
@@ -24,7 +24,7 @@ export const eventRoutes = [
     const databases = new Map(
       serversOf(request).map(({ app: { id }, engine }) => [
         id,
-        addonsOn(request.view(), ENGINE_NAMES[engine].provider, id),
+        addonsOn(request.view(), ENGINES[engine].provider, id),
       ]),
     );
     const { listEvents, needsIncidents } = await import('../../../src/api/events/list-events.ts');

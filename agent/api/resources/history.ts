@@ -1,10 +1,10 @@
+import { serverKind } from '../../../src/lib/databases/engines.ts';
 import { seesAllApps } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { historyEndpoints } from '../../../src/api/endpoints/history.ts';
 import { mustFindAddon } from '../../../src/api/addons/find-addon.ts';
 import { mustFindApp } from '../../../src/api/app.ts';
 import { historyLoss, type HistoryResource, type RollbackResource } from '../../../src/api/data/history.ts';
-import { serverKind } from '../../../src/lib/databases/servers.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import { mergePeriods, outOfReach, periodWith } from '../../../src/data/wal-history/periods.ts';
 import { limitsOf, storedBytes } from '../../../src/data/wal-history/retention.ts';

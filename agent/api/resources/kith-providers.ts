@@ -1,6 +1,6 @@
+import { serverKind } from '../../../src/lib/databases/engines.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { findApp, appRef } from '../../../src/api/app.ts';
-import { serverKind } from '../../../src/lib/databases/servers.ts';
 import { SETUP_STEPS } from '../../../src/data/databases/setup/setup-types.ts';
 import type { SetupProgress } from '../../../src/data/databases/setup/setup-types.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';

@@ -23,6 +23,7 @@
  * 7. These steps also start, resize and remove a Redis add-on's server (`agent/data/databases/redis/agent-redis-servers.ts`).
  */
 
+import { ENGINES } from '../../../src/lib/databases/engines.ts';
 import type { Logger } from 'pino';
 import { z } from 'zod';
 import { backOffMs, type BackOff } from '../../../src/back-off.ts';
@@ -54,7 +55,7 @@ import type { LastDumps } from './last-dumps.ts';
 import { oldDynosRun } from './old-dynos.ts';
 import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 import type { RedisServers } from '../../../src/interfaces/redis-servers.ts';
-import { REDIS_KIND, serverAt } from '../../../src/lib/databases/servers.ts';
+import { serverAt } from '../../../src/lib/databases/servers.ts';
 import { isSafeKey } from '../../../src/ledger/thefts/exposed.ts';
 import { copiedLogins, copiedUrls } from './copied-logins.ts';
 import { awaitedAttachments, lostSource } from '../../../src/ledger/apps/trash/awaited-data.ts';
@@ -413,7 +414,7 @@ export class AddonWorker {
   }
 
   #redisServers({ service }: Addon): RedisServers | undefined {
-    return service === REDIS_KIND.provider ? this.#parts.redisServers : undefined;
+    return service === ENGINES.redis.provider ? this.#parts.redisServers : undefined;
   }
 
   #providerOf({ service }: Addon): AddonProvider {

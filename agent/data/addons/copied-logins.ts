@@ -1,4 +1,4 @@
-import { serverKind } from '../../../src/lib/databases/servers.ts';
+import { serverKind } from '../../../src/lib/databases/engines.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { Addon, SealedConfig } from '../../../src/ledger/addons/addon-types.ts';
 import { attachedHere, attachmentVars, varsOf } from '../../../src/ledger/addons/attachments.ts';

@@ -1,3 +1,4 @@
+import { serverKind } from '../../../src/lib/databases/engines.ts';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -6,7 +7,6 @@ import {
   isOpen,
   primaryDyno,
   PROVIDER_VAR,
-  serverKind,
   serverVolume,
   type PrimaryDyno,
 } from '../../../src/lib/databases/servers.ts';

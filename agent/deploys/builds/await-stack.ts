@@ -1,4 +1,4 @@
-import { serverKind } from '../../../src/lib/databases/servers.ts';
+import { serverKind } from '../../../src/lib/databases/engines.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';

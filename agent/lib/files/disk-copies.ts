@@ -1,8 +1,8 @@
 /* Finds and deletes the folders that this host has set aside. Each is named by its path from `volumes/`. */
+import { DATABASE_ENGINES, replicates } from '../../../src/lib/databases/engines.ts';
 import { hash } from 'node:crypto';
 import { lstat, readdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { SERVER_KINDS } from '../../../src/lib/databases/servers.ts';
 import type { DiskCopy } from '../../../src/ledger/backups/copy-types.ts';
 import { moveDurably } from '../../../outside/replace.ts';
 import { isEmptyFolder } from './disk.ts';
@@ -59,7 +59,7 @@ export async function localCopy(dataDir: string, folder: string): Promise<LocalC
       : { ...copy, trashed: { kept: note.kept, lost: note.lost, isLeft: note.isLeft } };
   }
   // The folder may have a million names, so they are not all read.
-  for (const { engine } of SERVER_KINDS)
+  for (const engine of DATABASE_ENGINES.filter(replicates))
     if ((await lstat(join(path, engine)).catch(() => null)) !== null) return { ...copy, engine };
   return { ...copy, isEmpty: await isEmptyFolder(path).catch(() => false) };
 }

@@ -1,5 +1,5 @@
+import { ALL_ENGINES, ENGINES } from '../../lib/databases/engines.ts';
 import { addonsOn } from '../../data/databases/redis/extra-servers.ts';
-import { SERVER_KINDS } from '../../lib/databases/servers.ts';
 import type { Addon } from '../../ledger/addons/addon-types.ts';
 import { liveAddons } from '../../ledger/addons/attachments.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -11,7 +11,6 @@ import { missingMounts } from '../../ledger/folders/forgotten-mounts.ts';
 import type { Engine } from '../../ledger/volumes/roles-types.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { ownedVolumes } from '../data/volume.ts';
-import { ENGINE_NAMES } from '../servers/engines.ts';
 import type { Scene } from '../survival/app-losses.ts';
 import { usableCopies } from '../survival/host-losses.ts';
 import { whyVanished } from '../data/why-vanished.ts';
@@ -61,12 +60,12 @@ export function holdingsOf(scene: Scene): readonly Holding[] {
           ...held(scene, copies, createdAt),
         },
       ];
-    const addons = addonsOn(view, ENGINE_NAMES[server.engine].provider, app.id);
+    const addons = addonsOn(view, ENGINES[server.engine].provider, app.id);
     const where = { type: server.engine, store, sharesStore: addons.length > 1 };
     return addons.flatMap((addon) => database(scene, addon, where, copies));
   });
   const known = new Set(stored.map(({ id }) => id));
-  const others = SERVER_KINDS.flatMap(({ provider, engine }) =>
+  const others = ALL_ENGINES.flatMap(({ provider, engine }) =>
     liveAddons(view)
       .filter(({ id, service }) => service === provider && !known.has(id))
       .flatMap((addon) => database(scene, addon, { type: engine, store: null, sharesStore: false }, [])),

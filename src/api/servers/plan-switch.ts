@@ -1,5 +1,6 @@
+import { ENGINES } from '../../lib/databases/engines.ts';
 import type { PeerRef } from '../peer-names.ts';
-import { ENGINE_NAMES, serverCommand } from './engines.ts';
+import { serverCommand } from './engines.ts';
 import type { CopyStatus, FollowerStatus, ServerStatus } from './status-types.ts';
 
 export type SwitchPlan =
@@ -17,7 +18,7 @@ const WITH_DATA: readonly CopyStatus['state'][] = ['idle', 'following', 'streami
  */
 export function planSwitch(status: ServerStatus, asked: PeerRef | null): SwitchPlan {
   const { app, primary, follower, former } = status;
-  const { topic } = ENGINE_NAMES[status.engine];
+  const { topic } = ENGINES[status.engine];
   const info = `See \`kith ${topic}:info -a ${app.name}\` and \`kith logs -a ${app.name}\``;
   const refuse = (found: string, hint: string = info): SwitchPlan => ({
     tag: 'refuse',

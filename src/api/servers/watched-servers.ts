@@ -1,10 +1,11 @@
+import { ALL_ENGINES, ENGINES } from '../../lib/databases/engines.ts';
 import type { Addons } from '../../interfaces/addons.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { View } from '../../ledger/view.ts';
 import { liveApps } from '../app.ts';
 import { serverStatus, type Server } from './server-status.ts';
 import type { UsedServer } from './status-types.ts';
-import { SERVER_KINDS, SERVER_TYPE, serverVolume, REDIS_KIND } from '../../lib/databases/servers.ts';
+import { SERVER_TYPE, serverVolume } from '../../lib/databases/servers.ts';
 import { PlatformError } from '../../errors.ts';
 import type { AppId } from '../../ids.ts';
 import { addonsOn, extraServers } from '../../data/databases/redis/extra-servers.ts';
@@ -23,8 +24,8 @@ export function watchedServers(
 ): readonly WatchedServer[] {
   const started = extraServers(view).filter(({ app }) => app.formation.has(SERVER_TYPE));
   return [
-    ...SERVER_KINDS.map((kind) => ({ ...kind, id: serverAppOf(addons, kind.provider) })),
-    ...started.map(({ app }) => ({ ...REDIS_KIND, id: app.id })),
+    ...ALL_ENGINES.map((kind) => ({ ...kind, id: serverAppOf(addons, kind.provider) })),
+    ...started.map(({ app }) => ({ ...ENGINES.redis, id: app.id })),
   ].flatMap(({ engine, provider, id }) => {
     const app = id === null ? undefined : view.apps.get(id);
     const volume = app && serverVolume(app);

@@ -1,3 +1,4 @@
+import { ENGINES } from '../../lib/databases/engines.ts';
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { copiesOf, isSaved } from '../../ledger/backups/copies.ts';
@@ -8,7 +9,6 @@ import { holdersOf, writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { appRef, liveApps } from '../app.ts';
 import { peerRef } from '../peer-names.ts';
-import { ENGINE_NAMES } from '../servers/engines.ts';
 import type { WatchedServer } from '../servers/watched-servers.ts';
 import { ownedVolumes } from '../data/volume.ts';
 import { appLosses, appLossOf, wouldFailOver, type Scene } from './app-losses.ts';
@@ -83,7 +83,7 @@ function dataIn(scene: Scene, owned: OwnedVolume, host: PeerId): readonly DataLo
     return [
       { type: 'volume', id, name, app: appRef(app), ...common, copy: newest(copies, volume.createdAt) },
     ];
-  return addonsOn(view, ENGINE_NAMES[server.engine].provider, app.id).map((addon) => ({
+  return addonsOn(view, ENGINES[server.engine].provider, app.id).map((addon) => ({
     type: 'database',
     id: addon.id,
     name: addon.name,

@@ -1,5 +1,6 @@
 /* Decides what a restore point holds, and whether apps can go back to one. */
-import { SERVER_KINDS, serverAt } from '../../lib/databases/servers.ts';
+import { ALL_ENGINES } from '../../lib/databases/engines.ts';
+import { serverAt } from '../../lib/databases/servers.ts';
 import type { AppId, BlobId, PeerId } from '../../ids.ts';
 import type { LocalPeer, PeerStatus } from '../../interfaces/local-peer.ts';
 import type { Addon } from '../../ledger/addons/addon-types.ts';
@@ -44,7 +45,7 @@ export function volumesOfJob(view: View, app: App, { to, caches, isEmpty }: Poin
 export function databasesToSave({ addons }: App): readonly Addon[] {
   return [...addons.values()].filter(
     ({ state, service }) =>
-      state === 'provisioned' && SERVER_KINDS.some(({ provider }) => provider === service),
+      state === 'provisioned' && ALL_ENGINES.some(({ provider }) => provider === service),
   );
 }
 

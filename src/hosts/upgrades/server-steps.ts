@@ -1,7 +1,8 @@
+import { ALL_ENGINES } from '../../lib/databases/engines.ts';
 import { isScaledToZero } from '../../api/servers/server-status.ts';
 import type { WatchedServer } from '../../api/servers/watched-servers.ts';
 import { whyNoFollower, whyNoHost } from '../../data/databases/follower-hosts.ts';
-import { isKithServer, SERVER_KINDS, serverVolume, takesOrders } from '../../lib/databases/servers.ts';
+import { isKithServer, serverVolume, takesOrders } from '../../lib/databases/servers.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import { isOlderBuild } from '../../ledger/upgrades/older-build.ts';
@@ -180,7 +181,7 @@ export function stackObstacle(
     ({ facts }) => facts === null || (facts.arch === slug.arch && runsStack(facts, slug.stack)),
   );
   if (!isOwnStack(slug.stack) || buildsAnywhere) return null;
-  const provider = SERVER_KINDS.find((kind) => kind.engine === engine)?.provider;
+  const provider = ALL_ENGINES.find((kind) => kind.engine === engine)?.provider;
   return {
     state: 'manual',
     note: `Only some hosts can build for its stack ${slug.stack}`,

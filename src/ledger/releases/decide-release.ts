@@ -1,3 +1,4 @@
+import { ALL_ENGINES } from '../../lib/databases/engines.ts';
 import { mustSuitData } from '../addons/must-suit-data.ts';
 import { PlatformError } from '../../errors.ts';
 import { CONFIG_KEY_PATTERN } from '../../ids.ts';
@@ -20,7 +21,7 @@ import type { Release, SlugRef } from './release-types.ts';
 import { releaseDraft } from './release-draft.ts';
 import { configDrafts } from '../outcomes/stand-in.ts';
 import { SLUGS_IN_REACH } from './recent.ts';
-import { isKithServer, PASSWORD_VAR, SERVER_KINDS } from '../../lib/databases/servers.ts';
+import { isKithServer, PASSWORD_VAR } from '../../lib/databases/servers.ts';
 import { isExposed } from '../thefts/exposed.ts';
 import { runningJob } from '../restore-points/points.ts';
 import { isRestoring } from '../images/image-trial.ts';
@@ -118,7 +119,7 @@ function replacedLogins({ view }: Fold, app: App, target: Release): readonly str
   return [...app.config].flatMap(([key, { by }]) => {
     const old = target.config.get(key)?.value;
     if (!old || !isExposed(view, old)) return [];
-    const isCopy = SERVER_KINDS.some(
+    const isCopy = ALL_ENGINES.some(
       ({ provider }) => app.releases.get(by)?.user === `${provider}@addons.heroku.com`,
     );
     return isCopy || (key === PASSWORD_VAR && isKithServer(app)) ? key : [];

@@ -1,3 +1,4 @@
+import { serverKind } from '../../lib/databases/engines.ts';
 import {
   ADDON_VAR,
   isKithServer,
@@ -5,7 +6,6 @@ import {
   POLICY_VAR,
   PROVIDER_VAR,
   SERVER_TYPE,
-  serverKind,
   serverVolume,
 } from '../../lib/databases/servers.ts';
 import type { Addon } from '../addons/addon-types.ts';

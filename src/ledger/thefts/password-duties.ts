@@ -2,16 +2,9 @@
  * A new password in the ledger does not prove that a server refuses the old one. So each server and database has a check,
  * whose id a worker dismisses when that is true (`agent/data/databases/passwords/replace-passwords.ts`).
  */
+import { ALL_ENGINES, serverKind, type ServerKind } from '../../lib/databases/engines.ts';
 import { fromValues } from '../../lib/collections/from-values.ts';
-import {
-  isKithServer,
-  PASSWORD_VAR,
-  PROVIDER_VAR,
-  SERVER_KINDS,
-  serverKind,
-  serverVolume,
-  type ServerKind,
-} from '../../lib/databases/servers.ts';
+import { isKithServer, PASSWORD_VAR, PROVIDER_VAR, serverVolume } from '../../lib/databases/servers.ts';
 import type { Addon } from '../addons/addon-types.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
@@ -35,7 +28,7 @@ export const ownServers = fromValues((app: App): readonly OwnServer[] => {
   if (app.destroyed || !isKithServer(app)) return [];
   const [provider, password] = [app.config.get(PROVIDER_VAR)?.value, app.config.get(PASSWORD_VAR)?.value];
   // The view has no keys, but the providers' names differ in length.
-  const kind = SERVER_KINDS.find((each) => HEAD_BYTES + each.provider.length === provider?.length);
+  const kind = ALL_ENGINES.find((each) => HEAD_BYTES + each.provider.length === provider?.length);
   return provider && password && kind ? [{ app, kind, volume: serverVolume(app), provider, password }] : [];
 });
 

@@ -1,3 +1,4 @@
+import { ENGINES, type DatabaseEngine } from './engines.ts';
 import type { DynoFact } from '../../facts.ts';
 import type { AppId, PeerId, ProcessType } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
@@ -11,15 +12,6 @@ import { dynosByApp } from '../reports/dynos-by-app.ts';
 import { SERVER_COMMAND } from './takes-orders.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { DynoSize } from '../../dyno-sizes.ts';
-
-/** A built-in provider whose server Kith can run as an app. Its source is in `services/ENGINE`. */
-export type ServerKind = { readonly provider: string; readonly engine: Engine };
-
-export const REDIS_KIND: ServerKind = { provider: 'kith-redis', engine: 'redis' };
-export const SERVER_KINDS: readonly ServerKind[] = [
-  { provider: 'kith-postgresql', engine: 'postgresql' },
-  REDIS_KIND,
-];
 
 /** Every server app has this process type and volume, and these config vars. */
 export const SERVER_TYPE = 'server' as ProcessType;
@@ -50,19 +42,15 @@ export function isMarkedExtra({ config }: App): boolean {
   return config.has(ADDON_VAR);
 }
 
-export function serverKind(provider: string | null): ServerKind | null {
-  return SERVER_KINDS.find((kind) => kind.provider === provider) ?? null;
-}
-
 export function followCommand(engine: Engine, server?: App): string {
   const flag = server !== undefined && isMarkedExtra(server) ? ` -a ${server.name}` : '';
-  return `kith ${engine === 'postgresql' ? 'pg' : 'redis'}:follow${flag}`;
+  return `kith ${ENGINES[engine].topic}:follow${flag}`;
 }
 
 /** The value of the provider's `server` setting, which grants full access. */
-export function serverUrl(engine: Engine, password: string, port: number): string {
-  const login = `kith:${encodeURIComponent(password)}@${INTERNAL_HOST}:${port}`;
-  return engine === 'postgresql' ? `postgres://${login}/postgres` : `redis://${login}`;
+export function serverUrl(engine: DatabaseEngine, password: string, port: number): string {
+  const { urlScheme, adminPath } = ENGINES[engine];
+  return `${urlScheme}://kith:${encodeURIComponent(password)}@${INTERNAL_HOST}:${port}${adminPath}`;
 }
 
 /** The app behind the URL of a provider or of an add-on. Null if Kith does not run that server. */

@@ -2,8 +2,8 @@
  * A silent host takes apps, databases and copies with it. The host's message names them, and their own alarms stay
  * quiet. An alarm is covered only if it depends on that host, so a laptop that is away for a week hides nothing else.
  */
+import { ENGINES } from '../../lib/databases/engines.ts';
 import { liveApps } from '../../api/app.ts';
-import { ENGINE_NAMES } from '../../api/servers/engines.ts';
 import { mayReturnUnaided, planSwitch } from '../../api/servers/plan-switch.ts';
 import { isAlive } from '../../api/survival/live-copy.ts';
 import { parseSlotKey, type PeerId } from '../../ids.ts';
@@ -103,7 +103,7 @@ function hasProblem(statuses: OwnSight['statuses'], volume: string): boolean {
 function* onServers({ view, statuses, servers }: OwnSight, host: PeerId): Generator<HostEffect> {
   const lastDynos = statuses.find(({ peer }) => peer === host)?.facts?.dynos ?? [];
   for (const { app, engine, volume, status, users } of servers) {
-    const [{ roles }, { title }] = [volume, ENGINE_NAMES[engine]];
+    const [{ roles }, { title }] = [volume, ENGINES[engine]];
     const apps = users.map(({ name }) => name);
     const [isPrimary, isFollower] = [status.primary.peer.id === host, status.follower?.peer.id === host];
     const wasPrimary = lastDynos.some((dyno) => dyno.app === app.id && dyno.replica?.role === 'primary');

@@ -1,6 +1,6 @@
+import { ENGINES } from '../../lib/databases/engines.ts';
 import { liveApps } from '../../api/app.ts';
 import { peerRef } from '../../api/peer-names.ts';
-import { ENGINE_NAMES } from '../../api/servers/engines.ts';
 import { isScaledToZero } from '../../api/servers/server-status.ts';
 import { hostCount, isAlive } from '../../api/survival/live-copy.ts';
 import type { AppId } from '../../ids.ts';
@@ -65,7 +65,7 @@ export function* watchedSubjects(sight: OwnSight): Generator<WatchedSubject> {
     yield watched(`backup/${schedule.id}`, hasRun, `${scheduleText(view, schedule)} works again`);
   }
   for (const { app, engine, volume, status } of servers.filter((each) => !isScaledToZero(each))) {
-    const name = `The ${ENGINE_NAMES[engine].title} server`;
+    const name = `The ${ENGINES[engine].title} server`;
     yield watched(`database/${app.id}`, !app.maintenance, `${name} is back`);
     // Only a server that once had a follower can lose it.
     if (status.follows && volume.roles !== undefined)

@@ -1,3 +1,4 @@
+import { serverKind } from '../../lib/databases/engines.ts';
 import { extraServerOf, isExtraServer } from '../../data/databases/redis/extra-servers.ts';
 import { mayNeed, type Surroundings } from '../../dynos/health/reprieve.ts';
 import type { Watch } from '../../dynos/health/watch.ts';
@@ -11,7 +12,7 @@ import { outcomeOf } from '../../ledger/outcomes/outcome-of.ts';
 import { standingOf } from '../../ledger/outcomes/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import { valuesWhere } from '../../lib/collections/from-values.ts';
-import { isKithServer, isOpen, serverKind, serverVolume } from '../../lib/databases/servers.ts';
+import { isKithServer, isOpen, serverVolume } from '../../lib/databases/servers.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import { dynoFacts } from '../facts/dyno-facts.ts';

@@ -1,4 +1,5 @@
 /* When a dyno that cannot run beside its replacement may stop for a new stack image. */
+import { ALL_ENGINES } from '../../lib/databases/engines.ts';
 import { nextBackup } from '../../data/backups/next-backup.ts';
 import { isClockSet, lastTick, nextTick } from '../../dynos/schedule/schedule.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
@@ -10,7 +11,7 @@ import { policyOf } from '../../ledger/protection/policy.ts';
 import { dueReleases } from '../../ledger/releases/release-status.ts';
 import { runningJob } from '../../ledger/restore-points/points.ts';
 import type { View } from '../../ledger/view.ts';
-import { isKithServer, SERVER_KINDS, serverVolume } from '../../lib/databases/servers.ts';
+import { isKithServer, serverVolume } from '../../lib/databases/servers.ts';
 
 /** The night's backups begin at the same hour, and come first. */
 const WINDOW_MS = 3 * 3_600_000;
@@ -74,7 +75,7 @@ function uses(user: App, app: App): boolean {
   if (app.group !== null && user.group?.id === app.group.id) return true;
   if (!isKithServer(app)) return false;
   const engine = serverVolume(app)?.replication?.engine;
-  const kinds = SERVER_KINDS.filter((kind) => kind.engine === (engine ?? kind.engine));
+  const kinds = ALL_ENGINES.filter((kind) => kind.engine === (engine ?? kind.engine));
   return [...user.attachments.values(), ...user.addons.values()].some(({ plan }) =>
     kinds.some(({ provider }) => plan.startsWith(`${provider}:`)),
   );

@@ -1,4 +1,4 @@
-import { serverKind } from '../../lib/databases/servers.ts';
+import { serverKind } from '../../lib/databases/engines.ts';
 import type { AppId } from '../../ids.ts';
 import { findAddonById } from '../../ledger/addons/attachments.ts';
 import type { App } from '../../ledger/apps/app-types.ts';

@@ -1,9 +1,9 @@
+import { ENGINES } from '../../../src/lib/databases/engines.ts';
 import type { networkInterfaces } from 'node:os';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isOnLan } from '../../../agent/hosts/mesh/is-on-lan.ts';
 import { chooseHost } from '../../../src/data/databases/setup/choose-host.ts';
-import { REDIS_KIND } from '../../../src/lib/databases/servers.ts';
 import type { PeerFacts, Verdict } from '../../../src/facts.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { bestFirst, nearTo } from '../../../src/hosts/nearness/best-first.ts';
@@ -88,9 +88,9 @@ test('a new server goes where its follower can be near, unless the app is bound 
   const hosts = HOME.map(({ facts }) => ({ facts, hasPrograms: true }));
   const places = placesOf(HOME);
   const atVps = nearTo(places, [id('vps')]);
-  expect(chooseHost(REDIS_KIND, hosts)).toBe('vps');
-  expect(chooseHost(REDIS_KIND, hosts, undefined, { ...ANYWHERE, places, running: atVps })).toBe('h1');
-  expect(chooseHost(REDIS_KIND, hosts, undefined, { ...ANYWHERE, places, bound: atVps })).toBe('vps');
+  expect(chooseHost(ENGINES.redis, hosts)).toBe('vps');
+  expect(chooseHost(ENGINES.redis, hosts, undefined, { ...ANYWHERE, places, running: atVps })).toBe('h1');
+  expect(chooseHost(ENGINES.redis, hosts, undefined, { ...ANYWHERE, places, bound: atVps })).toBe('vps');
 });
 
 test('a new server does not follow its app to a host that could have no follower', () => {
@@ -100,7 +100,7 @@ test('a new server does not follow its app to a host that could have no follower
   }));
   const places = placesOf(HOME);
   const bound = nearTo(places, [id('vps')]);
-  expect(chooseHost(REDIS_KIND, hosts, undefined, { ...ANYWHERE, places, bound })).toBe('h1');
+  expect(chooseHost(ENGINES.redis, hosts, undefined, { ...ANYWHERE, places, bound })).toBe('h1');
 });
 
 test('far dynos get requests only when no near one has room', () => {

@@ -2,9 +2,10 @@
  * Kept data is opened like a rollback: a scratch server in a one-off dyno gets a copy of the folder and dumps one
  * database, and that dump is loaded into another add-on.
  */
+import { serverKind } from '../../../../src/lib/databases/engines.ts';
 import { mustFindApp } from '../../../../src/api/app.ts';
 import { mustFindVolume } from '../../../../src/api/data/volume.ts';
-import { SERVER_VOLUME, serverKind } from '../../../../src/lib/databases/servers.ts';
+import { SERVER_VOLUME } from '../../../../src/lib/databases/servers.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { mustFitLoad, scratchHosts } from '../../../../src/data/wal-history/rollback-room.ts';
 import type { PeerId } from '../../../../src/ids.ts';

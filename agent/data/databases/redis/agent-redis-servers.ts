@@ -9,6 +9,7 @@
  * 3. The rotation releases a login on the new server. If the move has failed, it releases one on the old server.
  * 4. The old server lets only one of these happen. The copy that the released URL does not name is deleted.
  */
+import { ENGINES } from '../../../../src/lib/databases/engines.ts';
 import { addonNameOf } from '../../../../src/api/addons/addon-name.ts';
 import type { RedisResource } from '../../../../src/api/addons/redis.ts';
 import { mustFindApp, runningStack } from '../../../../src/api/app.ts';
@@ -32,7 +33,6 @@ import {
 import {
   ADDON_VAR,
   POLICY_VAR,
-  REDIS_KIND,
   SERVER_TYPE,
   serverVolume,
   soleReservationMiB,
@@ -259,7 +259,7 @@ export class AgentRedisServers implements RedisServers {
       config: { [ADDON_VAR]: addon.id, [POLICY_VAR]: policy },
     };
     await servers.advance(
-      REDIS_KIND,
+      ENGINES.redis,
       wish,
       SETUP_STEPS,
       SERVER_OWNER,
@@ -286,7 +286,7 @@ export class AgentRedisServers implements RedisServers {
     const first = this.#first();
     const [volume, scripts] = first === null ? [] : [serverVolume(first), bundledScripts(first)];
     const need = {
-      ...REDIS_KIND,
+      ...ENGINES.redis,
       memory: { limitMiB: size.memoryMiB, reservedMiB: soleReservationMiB(size) },
     };
     const runsScripts: HostTest = ({ facts }) =>
@@ -350,7 +350,7 @@ export class AgentRedisServers implements RedisServers {
         },
       );
     // Older scripts ignore the var.
-    if (evicts) await servers.advance(REDIS_KIND, { app: app.name }, ['deploy'], SERVER_OWNER);
+    if (evicts) await servers.advance(ENGINES.redis, { app: app.name }, ['deploy'], SERVER_OWNER);
     const config = { [POLICY_VAR]: localPeer.seal(app.id, POLICY_VAR, policy) };
     await this.#command({ type: 'config.patch', app: app.id, config }, user);
   }
@@ -375,7 +375,7 @@ export class AgentRedisServers implements RedisServers {
     if (first === null || sizeIn(first).memoryMiB < size.memoryMiB) return size;
     const isByPlan = liveAddons(this.#parts.localPeer.view()).some(
       (addon) =>
-        addon.service === REDIS_KIND.provider &&
+        addon.service === ENGINES.redis.provider &&
         this.#extraOf(addon) === null &&
         sizeOfPlan(addon.change?.plan ?? addon.plan).name === sizeIn(first).name,
     );
@@ -415,7 +415,7 @@ export class AgentRedisServers implements RedisServers {
 
   /** The provider's server. */
   #first(): App | null {
-    const id = this.#parts.addons.serverApp(REDIS_KIND.provider);
+    const id = this.#parts.addons.serverApp(ENGINES.redis.provider);
     const app = id && this.#parts.localPeer.view().apps.get(id);
     return app && isKithServer(app) ? app : null;
   }
@@ -428,7 +428,7 @@ export class AgentRedisServers implements RedisServers {
     const [{ localPeer }, first] = [this.#parts, this.#first()];
     return (
       first !== null &&
-      addon.service === REDIS_KIND.provider &&
+      addon.service === ENGINES.redis.provider &&
       pointsAt(localPeer, addon, adminUrl(localPeer, first))
     );
   }

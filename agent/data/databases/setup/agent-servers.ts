@@ -1,20 +1,17 @@
+import { ALL_ENGINES, ENGINES, serverKind, type ServerKind } from '../../../../src/lib/databases/engines.ts';
 import type { Readable } from 'node:stream';
 import { scriptsVersion } from '../../../../outside/server-scripts.ts';
 import { findApp, mustFindApp } from '../../../../src/api/app.ts';
 import {
   primaryDyno,
   PROVIDER_VAR,
-  SERVER_KINDS,
-  serverKind,
   serverVolume,
-  type ServerKind,
   POLICY_VAR,
 } from '../../../../src/lib/databases/servers.ts';
 import { primaryState } from '../../../../src/data/databases/setup/app-state.ts';
 import {
   chooseHost,
   hostNear,
-  PACKAGES,
   type HostTest,
   type ServerHost,
 } from '../../../../src/data/databases/setup/choose-host.ts';
@@ -82,7 +79,7 @@ export class AgentServers implements Servers {
   async update(app: AppId, user: UserEmail, signal: AbortSignal): Promise<void> {
     const { localPeer, addons } = this.#parts;
     const { name } = mustFindApp(localPeer.view(), app);
-    const kind = SERVER_KINDS.find(({ provider }) => addons.serverApp(provider) === app);
+    const kind = ALL_ENGINES.find(({ provider }) => addons.serverApp(provider) === app);
     if (kind === undefined) {
       throw new PlatformError('setup_failed', `"${name}" is not the server of a provider`, {
         hint: 'See `kith providers`',
@@ -123,7 +120,7 @@ export class AgentServers implements Servers {
     engine: Engine,
     { facts, hasPrograms }: ServerHost,
   ): Promise<string | null> {
-    if (hasPrograms === false) return `lacks the package ${PACKAGES[engine]}`;
+    if (hasPrograms === false) return `lacks the package ${ENGINES[engine].package}`;
     const { localPeer, versions } = this.#parts;
     const from = localPeer.peers().find(({ peer }) => peer === writerOf(volume));
     if (from?.verdict !== 'alive') return null;

@@ -1,3 +1,4 @@
+import type { ServerKind } from '../../../../src/lib/databases/engines.ts';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { SERVER_BUILDPACK } from '../../../../outside/server-scripts.ts';
 import { findApp } from '../../../../src/api/app.ts';
@@ -10,7 +11,6 @@ import {
   SERVER_TYPE,
   SERVER_VOLUME,
   serverVolume,
-  type ServerKind,
 } from '../../../../src/lib/databases/servers.ts';
 import { serverAppState } from '../../../../src/data/databases/setup/app-state.ts';
 import { nextSetupStep } from '../../../../src/data/databases/setup/plan-setup.ts';

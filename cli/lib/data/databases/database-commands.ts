@@ -1,8 +1,8 @@
+import { ENGINES, type ServerKind } from '../../../../src/lib/databases/engines.ts';
 import { databaseIn } from '../../../../src/data/databases/redis/database-zero.ts';
 import { ApiError } from '../../line/cli-error.ts';
 import { defineCommand, type Command } from '../../line/command.ts';
-import { addressOf, findDatabase, POSTGRESQL } from './databases.ts';
-import { ENGINE_NAMES } from '../../../../src/api/servers/engines.ts';
+import { addressOf, findDatabase } from './databases.ts';
 import { orAbsent } from '../../api/or-absent.ts';
 import { serversOf } from './followers/read-status.ts';
 import { showStatus, statusFacts } from './followers/show-status.ts';
@@ -13,22 +13,22 @@ import { postgresFacts, readActivity, showStatements } from './postgres-facts.ts
 const ARGS = { addon: { is: 'optional', summary: 'add-on name or attachment name' } } as const;
 
 /** Defines `pg:info` and `redis:info`, which show an add-on and its address without the password. */
-export function infoCommand(kind: typeof POSTGRESQL): Command {
+export function infoCommand(kind: ServerKind): Command {
   return defineCommand({
     ofApp: true,
     args: ARGS,
-    details: `For a server that Kith runs, also shows its hosts and whether it can fail over. With \`-a ${kind.service}\`, shows only the server.`,
+    details: `For a server that Kith runs, also shows its hosts and whether it can fail over. With \`-a ${kind.provider}\`, shows only the server.`,
     async run(context) {
       const { api, screen, args } = context;
       const app = await context.app();
       const own = (args.addon === undefined ? await serversOf(api, app) : []).find(
-        (server) => server.app.name === app && ENGINE_NAMES[server.engine].provider === kind.service,
+        (server) => server.app.name === app && ENGINES[server.engine].provider === kind.provider,
       );
       if (own !== undefined) return showStatus(screen, own);
       const addon = await findDatabase(context, kind, args.addon);
       const server = await orAbsent(api.get(`/kith/addons/${addon.id}/server`));
       const activity =
-        kind === POSTGRESQL ? await readActivity(api, addon, server?.accepts_writes === false) : null;
+        kind === ENGINES.postgresql ? await readActivity(api, addon, server?.accepts_writes === false) : null;
       if (screen.isJson) return screen.json({ ...addon, server, ...activity });
       const url = await addressOf(api, addon, kind).catch((error: unknown) => {
         // The address is in a config var. The rest is for everyone who may view the app.
@@ -61,7 +61,7 @@ export function infoCommand(kind: typeof POSTGRESQL): Command {
 }
 
 /** Defines `pg:credentials:rotate` and `redis:credentials:rotate`. */
-export function rotateCommand(kind: typeof POSTGRESQL): Command {
+export function rotateCommand(kind: ServerKind): Command {
   return defineCommand({
     ofApp: true,
     args: ARGS,

@@ -1,12 +1,9 @@
+import type { ServerKind } from '../../../../src/lib/databases/engines.ts';
 import type { AddonResource } from '../../../../src/api/addons/addon.ts';
 import { CliError, UsageError } from '../../line/cli-error.ts';
 import type { Client } from '../../api/client.ts';
 import { findAddon } from '../addons.ts';
 import type { Context } from '../../line/context.ts';
-
-type Kind = { readonly service: string; readonly configVar: string };
-export const POSTGRESQL: Kind = { service: 'kith-postgresql', configVar: 'DATABASE_URL' };
-export const REDIS: Kind = { service: 'kith-redis', configVar: 'REDIS_URL' };
 
 /** Generous, because dump times are unpredictable. Peers abort stalled transfers themselves. */
 export const DUMP_MS = 6 * 3_600_000;
@@ -14,7 +11,7 @@ export const DUMP_MS = 6 * 3_600_000;
 /** The named add-on, or the app's only add-on of this service if no name is given. */
 export async function findDatabase(
   context: Pick<Context, 'api' | 'app'>,
-  { service }: Kind,
+  { provider: service }: ServerKind,
   name: string | undefined,
 ): Promise<AddonResource> {
   const { api } = context;
@@ -33,7 +30,7 @@ export async function findDatabase(
 }
 
 /** The add-on's connection URL, including the password. */
-export async function addressOf(api: Client, addon: AddonResource, { configVar }: Kind): Promise<URL> {
+export async function addressOf(api: Client, addon: AddonResource, { configVar }: ServerKind): Promise<URL> {
   const config = await api.get(`/addons/${addon.id}/config`);
   const value = config.find(({ name }) => name === configVar)?.value;
   if (value !== undefined && URL.canParse(value)) return new URL(value);

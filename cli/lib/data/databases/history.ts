@@ -1,3 +1,4 @@
+import { ENGINES } from '../../../../src/lib/databases/engines.ts';
 import type { AddonResource } from '../../../../src/api/addons/addon.ts';
 import type { HistoryResource } from '../../../../src/api/data/history.ts';
 import { skewOf } from '../../../../src/clock-skew.ts';
@@ -5,10 +6,9 @@ import { formatPeriods } from '../../../../src/lib/text/zoned-time.ts';
 import type { Client } from '../../api/client.ts';
 import type { Context } from '../../line/context.ts';
 import { localZone } from '../../../../src/dynos/schedule/local-zone.ts';
-import { POSTGRESQL } from './databases.ts';
 import { formatSize } from '../../../../src/lib/text/format-size.ts';
 
-export const HISTORY_PATH = `/kith/providers/${POSTGRESQL.service}/history` as const;
+export const HISTORY_PATH = `/kith/providers/${ENGINES.postgresql.provider}/history` as const;
 
 function historyOf(api: Client, { id }: AddonResource): Promise<HistoryResource> {
   return api.get(`/kith/addons/${id}/history`);
@@ -16,7 +16,7 @@ function historyOf(api: Client, { id }: AddonResource): Promise<HistoryResource>
 
 /** The line for `pg:info`. A server that Kith does not run has none. */
 export async function rollbackFact(api: Client, addon: AddonResource): Promise<Record<string, string>> {
-  if (addon.addon_service.name !== POSTGRESQL.service) return {};
+  if (addon.addon_service.name !== ENGINES.postgresql.provider) return {};
   const history = await historyOf(api, addon).catch(() => null);
   return history === null ? {} : { Rollback: reachText(history) };
 }

@@ -1,5 +1,5 @@
+import { ENGINES, serverKind } from '../../../../src/lib/databases/engines.ts';
 import { serviceForHeroku } from '../../../../src/lib/databases/heroku-names.ts';
-import { serverKind, REDIS_KIND } from '../../../../src/lib/databases/servers.ts';
 import type { Client } from '../../api/client.ts';
 import type { AddonResource } from '../../../../src/api/addons/addon.ts';
 
@@ -16,7 +16,7 @@ export async function missingServer(api: Client, plan: string): Promise<string |
 
 /** The name of the server that the agent starts for this add-on alone, or null. */
 export async function extraServerOf(api: Client, { id, plan }: AddonResource): Promise<string | null> {
-  if (!plan.name.startsWith(`${REDIS_KIND.provider}:`)) return null;
+  if (!plan.name.startsWith(`${ENGINES.redis.provider}:`)) return null;
   const redis = await api.get(`/kith/addons/${id}/redis`).catch(() => null);
-  return redis === null || redis.server === REDIS_KIND.provider ? null : redis.server;
+  return redis === null || redis.server === ENGINES.redis.provider ? null : redis.server;
 }

@@ -1,5 +1,6 @@
+import { ENGINES } from '../../../../src/lib/databases/engines.ts';
 import { createBeside } from './create-beside.ts';
-import { DUMP_MS, findDatabase, POSTGRESQL, REDIS } from './databases.ts';
+import { DUMP_MS, findDatabase } from './databases.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 
@@ -16,7 +17,8 @@ export async function openKept(
     throw new CliError(`The kept copy "${copy.id}" is not a database`, {
       hint: `Its files are in ${copy.path} on "${copy.peer.name}"`,
     });
-  const [kind, client] = copy.engine === 'redis' ? [REDIS, 'redis:cli'] : [POSTGRESQL, 'pg:psql'];
+  const [kind, client] =
+    copy.engine === 'redis' ? [ENGINES.redis, 'redis:cli'] : [ENGINES.postgresql, 'pg:psql'];
   const addon = await findDatabase(context, kind, database);
   const { id, name, app } = await createBeside(context, addon, as);
   await screen

@@ -1,10 +1,6 @@
+import { ALL_ENGINES, serverKind, type ServerKind } from '../../../../src/lib/databases/engines.ts';
 import type { ProviderResource } from '../../../../src/api/addons/provider.ts';
-import {
-  SERVER_KINDS,
-  SERVER_TYPE,
-  serverKind,
-  type ServerKind,
-} from '../../../../src/lib/databases/servers.ts';
+import { SERVER_TYPE } from '../../../../src/lib/databases/servers.ts';
 import type {
   ServerWish,
   SetupProgress,
@@ -20,7 +16,7 @@ import { BUILD_MS } from './server-build.ts';
 export function mustServerKind(provider: string): ServerKind {
   const found = serverKind(provider);
   if (found !== null) return found;
-  const ids = SERVER_KINDS.map((kind) => kind.provider).join(' and ');
+  const ids = ALL_ENGINES.map((kind) => kind.provider).join(' and ');
   throw new UsageError(`Kith cannot run a server for "${provider}"`, `Supported providers: ${ids}`);
 }
 

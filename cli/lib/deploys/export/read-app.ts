@@ -1,3 +1,4 @@
+import { ENGINES } from '../../../../src/lib/databases/engines.ts';
 import type { AddonResource } from '../../../../src/api/addons/addon.ts';
 import type { ConfigVars } from '../../../../src/api/config-vars.ts';
 import type { ContainerResource } from '../../../../src/api/dynos/container.ts';
@@ -11,7 +12,6 @@ import type { FolderResource } from '../../../../src/api/data/folder.ts';
 import type { ReleaseResource } from '../../../../src/api/deploys/release.ts';
 import type { ServiceNamesResource } from '../../../../src/api/routing/service-names.ts';
 import type { Client } from '../../api/client.ts';
-import { POSTGRESQL, REDIS } from '../../data/databases/databases.ts';
 import { CliError, UsageError } from '../../line/cli-error.ts';
 import { readShares, volumesPath, type VolumePath } from '../../data/volumes.ts';
 import type { RoutingResource } from '../../../../src/api/routing/routing.ts';
@@ -61,8 +61,8 @@ export type ExportedApp = {
 };
 
 const KINDS: Readonly<Record<string, AppDatabase['kind']>> = {
-  [POSTGRESQL.service]: 'postgresql',
-  [REDIS.service]: 'redis',
+  [ENGINES.postgresql.provider]: 'postgresql',
+  [ENGINES.redis.provider]: 'redis',
 };
 
 /** @param skip names of volumes and add-ons */

@@ -1,6 +1,6 @@
+import { ENGINES } from '../../../lib/databases/engines.ts';
 import type { Addon } from '../../../ledger/addons/addon-types.ts';
 import type { View } from '../../../ledger/view.ts';
-import { REDIS_KIND } from '../../../lib/databases/servers.ts';
 import { extraServerOf } from './extra-servers.ts';
 import { DEFAULT_PLAN } from './plans.ts';
 
@@ -10,6 +10,6 @@ import { DEFAULT_PLAN } from './plans.ts';
  */
 export function describeSharedPlan(view: View, { id, service, plan }: Addon): string | null {
   const mayShare =
-    service === REDIS_KIND.provider && plan === DEFAULT_PLAN && extraServerOf(view, id) === null;
+    service === ENGINES.redis.provider && plan === DEFAULT_PLAN && extraServerOf(view, id) === null;
   return mayShare ? 'One database on a shared server' : null;
 }

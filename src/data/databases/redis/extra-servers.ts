@@ -2,6 +2,7 @@
  * The provider's server takes a new Redis add-on only while it has no other. Each further add-on gets an extra server,
  * which is an app like the provider's. That app's id derives from the add-on's, so nobody else's app can pose as it.
  */
+import { ENGINES } from '../../../lib/databases/engines.ts';
 import { remembered } from '../../../lib/collections/remembered.ts';
 import { PlatformError } from '../../../errors.ts';
 import type { AddonId, AppId } from '../../../ids.ts';
@@ -10,7 +11,7 @@ import { liveAddons } from '../../../ledger/addons/attachments.ts';
 import type { App } from '../../../ledger/apps/app-types.ts';
 import type { View } from '../../../ledger/view.ts';
 import { uuidOf } from '../../../lib/names/uuid-of.ts';
-import { REDIS_KIND, SERVER_TYPE } from '../../../lib/databases/servers.ts';
+import { SERVER_TYPE } from '../../../lib/databases/servers.ts';
 
 /** A failed move destroys its server, and an app's id cannot be used again. */
 const SUFFIXES = Array.from({ length: 32 }, (_, attempt) => attempt.toString(16).padStart(2, '0'));
@@ -35,7 +36,7 @@ export function nextServerId({ apps }: Pick<View, 'apps'>, { id, name }: Addon):
 export const extraServers = remembered(
   (view: View): readonly { readonly app: App; readonly addon: Addon }[] => {
     return liveAddons(view).flatMap((addon) => {
-      const app = addon.service === REDIS_KIND.provider ? extraServerOf(view, addon.id) : null;
+      const app = addon.service === ENGINES.redis.provider ? extraServerOf(view, addon.id) : null;
       return app === null ? [] : { app, addon };
     });
   },

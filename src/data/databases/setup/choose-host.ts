@@ -1,10 +1,10 @@
+import { ENGINES, type ServerKind } from '../../../lib/databases/engines.ts';
 import { DEFAULT_SIZE } from '../../../dyno-sizes.ts';
 import { reservedBy, unreservedIn } from '../../../lib/limits/memory-use.ts';
 import { PlatformError } from '../../../errors.ts';
 import type { PeerFacts } from '../../../facts.ts';
 import type { PeerId } from '../../../ids.ts';
 import { diskTrouble } from '../../../lib/limits/disk-need.ts';
-import type { ServerKind } from '../../../lib/databases/servers.ts';
 import { bestFirst, nearTo } from '../../../hosts/nearness/best-first.ts';
 import { ANYWHERE, type NearApp } from '../../../hosts/nearness/near-app.ts';
 import { ONE_PLACE, type Places } from '../../../hosts/nearness/places.ts';
@@ -35,8 +35,6 @@ type ServerNeed = ServerKind & {
 };
 
 export type HostTest = (host: ServerHost) => boolean;
-
-export const PACKAGES = { postgresql: 'postgresql', redis: 'redis-server' } as const;
 
 /**
  * Prefers a suitable host near the app, with a near partner for the follower. Then takes one with room to
@@ -123,7 +121,7 @@ function pairedHosts(
 
 function obstacleOf({ engine, memory }: ServerNeed, host: ServerHost): string | null {
   const { draining, runtimeDown, disk } = host.facts;
-  if (host.hasPrograms === false) return `lacks the package ${PACKAGES[engine]}`;
+  if (host.hasPrograms === false) return `lacks the package ${ENGINES[engine].package}`;
   if (draining) return 'is draining';
   if (runtimeDown !== undefined) return 'cannot start dynos';
   if (diskTrouble(disk) !== null) return 'cannot write to its disk';

@@ -1,11 +1,7 @@
+import type { ServerKind } from '../../../lib/databases/engines.ts';
 import { parseSize } from '../../../dyno-sizes.ts';
 import { lostVolumeText } from '../../../ledger/volumes/lost-volume.ts';
-import {
-  followCommand,
-  SERVER_TYPE,
-  SERVER_VOLUME,
-  type ServerKind,
-} from '../../../lib/databases/servers.ts';
+import { followCommand, SERVER_TYPE, SERVER_VOLUME } from '../../../lib/databases/servers.ts';
 import {
   SETUP_STEPS,
   type Refusal,

@@ -1,5 +1,6 @@
+import type { ServerKind } from '../../../lib/databases/engines.ts';
 import { PlatformError } from '../../../errors.ts';
-import { serverUrl, type ServerKind } from '../../../lib/databases/servers.ts';
+import { serverUrl } from '../../../lib/databases/servers.ts';
 import { nextSetupStep, setupRefusal } from './plan-setup.ts';
 import {
   SETUP_STEPS,

@@ -1,4 +1,4 @@
-import { serverKind } from '../../../lib/databases/servers.ts';
+import { serverKind } from '../../../lib/databases/engines.ts';
 import { PlatformError } from '../../../errors.ts';
 import type { AddonId } from '../../../ids.ts';
 import { MARKER_VAR } from '../../../lib/settings/compose-marker.ts';

@@ -1,5 +1,5 @@
+import { ENGINES } from '../../../lib/databases/engines.ts';
 import { peerRef } from '../../../api/peer-names.ts';
-import { ENGINE_NAMES } from '../../../api/servers/engines.ts';
 import { mayReturnUnaided, planSwitch } from '../../../api/servers/plan-switch.ts';
 import { isScaledToZero } from '../../../api/servers/server-status.ts';
 import type { CopyStatus } from '../../../api/servers/status-types.ts';
@@ -42,7 +42,7 @@ export function* promotedServers(view: View, app: App): Generator<Problem> {
   for (const { roles, replication } of app.volumes.values()) {
     if (replication === undefined || (roles?.cause !== 'failover' && roles?.cause !== 'forced')) continue;
     yield problem('database_promoted', {
-      ...ENGINE_NAMES[replication.engine],
+      ...ENGINES[replication.engine],
       app: app.name,
       host: peerRef(view, roles.primary.peer).name,
       id: promotionId(roles),
@@ -119,7 +119,7 @@ function isFirstStart(view: View, { app, engine }: WatchedServer, peers: readonl
   const dynos = liveFacts(peers).flatMap((facts) => dynosByApp(facts).get(app.id) ?? []);
   return (
     dynos.some(({ phase, crashes }) => (phase === 'fetching' || phase === 'starting') && crashes === 0) &&
-    addonsOn(view, ENGINE_NAMES[engine].provider, app.id).every(({ state }) => state === 'provisioning')
+    addonsOn(view, ENGINES[engine].provider, app.id).every(({ state }) => state === 'provisioning')
   );
 }
 
@@ -166,7 +166,7 @@ function* stallsOf(view: View, server: WatchedServer, peers: readonly PeerStatus
 
 function named({ app, engine, status }: WatchedServer): NamedServer {
   return {
-    ...ENGINE_NAMES[engine],
+    ...ENGINES[engine],
     app: app.name,
     id: app.id,
     host: status.primary.peer.name,

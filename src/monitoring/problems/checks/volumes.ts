@@ -1,7 +1,7 @@
+import { ENGINES } from '../../../lib/databases/engines.ts';
 import { isStuck } from '../../../api/addons/addon-trash.ts';
 import { ownedVolumes } from '../../../api/data/volume.ts';
 import { peerRef } from '../../../api/peer-names.ts';
-import { ENGINE_NAMES } from '../../../api/servers/engines.ts';
 import type { WatchedServer } from '../../../api/servers/watched-servers.ts';
 import { describeFiles, describeLiveCopy } from '../../../api/survival/describe-live-copy.ts';
 import { listNames } from '../../../api/survival/describe-loss.ts';
@@ -114,7 +114,7 @@ export function* uncopiedProblems(
     if (server !== undefined) {
       const databases = listNames(data.map(({ name }) => `"${name}"`));
       const command = followCommand(server.engine, app);
-      yield problem('database_no_copy', { ...ENGINE_NAMES[server.engine], ...given, databases, command });
+      yield problem('database_no_copy', { ...ENGINES[server.engine], ...given, databases, command });
     } else if (!isNewServer({ app, volume }, now)) yield problem('volume_no_copy', given);
   }
 }
@@ -282,7 +282,7 @@ function sourcesOf(
       ({ app, volume }) => app.id === subject.app && volume.name === subject.name,
     );
   return servers.filter(({ app, engine }) =>
-    addonsOn(view, ENGINE_NAMES[engine].provider, app.id).some(({ id }) => id === subject.addon),
+    addonsOn(view, ENGINES[engine].provider, app.id).some(({ id }) => id === subject.addon),
   );
 }
 

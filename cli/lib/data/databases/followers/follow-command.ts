@@ -1,4 +1,4 @@
-import { ENGINE_NAMES } from '../../../../../src/api/servers/engines.ts';
+import { ENGINES } from '../../../../../src/lib/databases/engines.ts';
 import type { ServerStatus } from '../../../../../src/api/servers/status-types.ts';
 import type { Engine } from '../../../../../src/ledger/volumes/roles-types.ts';
 import { parseDuration } from '../../../../../src/lib/text/duration.ts';
@@ -16,7 +16,7 @@ const UPDATE_MS = 15 * 60_000;
 
 /** Defines `pg:follow` and `redis:follow`. */
 export function followCommand(engine: Engine): Command {
-  const { topic } = ENGINE_NAMES[engine];
+  const { topic } = ENGINES[engine];
   return defineCommand({
     flags: {
       peer: { value: 'NAME', summary: 'host for the follower (default: Kith chooses)' },

@@ -1,4 +1,5 @@
-import { ENGINE_NAMES, serverKey } from '../../../../../src/api/servers/engines.ts';
+import { ENGINES } from '../../../../../src/lib/databases/engines.ts';
+import { serverKey } from '../../../../../src/api/servers/engines.ts';
 import type { ServerStatus } from '../../../../../src/api/servers/status-types.ts';
 import type { Engine } from '../../../../../src/ledger/volumes/roles-types.ts';
 import type { Client } from '../../../api/client.ts';
@@ -14,7 +15,7 @@ export function providerPath<Rest extends string>(
 
 /** The server that `app` runs or uses, or else the provider's. */
 export async function mustStatus(api: Client, engine: Engine, app?: string): Promise<ServerStatus> {
-  const { title, provider } = ENGINE_NAMES[engine];
+  const { title, provider } = ENGINES[engine];
   const used = engine === 'redis' && app !== undefined ? await redisServerOf(api, app) : undefined;
   const status = used ?? (await orAbsent(api.get(`/kith/providers/${provider}/status`)));
   if (status !== null) return status;
@@ -40,7 +41,7 @@ export async function mustUseOneServer(api: Client, engine: Engine, app: string)
   const all = (await serversOf(api, app)).filter((server) => server.engine === engine);
   if (all.length > 1) throw severalServers(app, all);
   if (all.length === 0)
-    throw new CliError(`"${app}" uses no ${ENGINE_NAMES[engine].title} server that Kith runs`, {
+    throw new CliError(`"${app}" uses no ${ENGINES[engine].title} server that Kith runs`, {
       hint: 'See `kith apps`',
     });
 }

@@ -1,4 +1,5 @@
-import { ENGINE_NAMES, serverCommand } from '../../../../../src/api/servers/engines.ts';
+import { ENGINES } from '../../../../../src/lib/databases/engines.ts';
+import { serverCommand } from '../../../../../src/api/servers/engines.ts';
 import type { ServerStatus } from '../../../../../src/api/servers/status-types.ts';
 import type { Screen } from '../../../print/screen.ts';
 import { describeServer, promotionWarnings } from '../../../../../src/api/servers/describe-server.ts';
@@ -6,7 +7,7 @@ import { describeServer, promotionWarnings } from '../../../../../src/api/server
 export function warnOfOutages(screen: Screen, app: string, servers: readonly ServerStatus[]): void {
   for (const { engine, why_down: why, app: server } of servers) {
     const affected = server.name === app ? '' : `, which affects ${app}`;
-    if (why !== null) screen.warn(`The ${ENGINE_NAMES[engine].title} server is down${affected}. ${why}`);
+    if (why !== null) screen.warn(`The ${ENGINES[engine].title} server is down${affected}. ${why}`);
   }
 }
 

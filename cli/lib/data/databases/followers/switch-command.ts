@@ -1,7 +1,7 @@
+import { ENGINES } from '../../../../../src/lib/databases/engines.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PeerRef } from '../../../../../src/api/peer-names.ts';
 import type { ServerStatus } from '../../../../../src/api/servers/status-types.ts';
-import { ENGINE_NAMES } from '../../../../../src/api/servers/engines.ts';
 import {
   isOpen,
   mayReturnUnaided,
@@ -25,7 +25,7 @@ const LOOKS_MAX = 12;
 
 /** Defines `pg:switch` and `redis:switch`. */
 export function switchCommand(engine: Engine): Command {
-  const { topic, provider } = ENGINE_NAMES[engine];
+  const { topic, provider } = ENGINES[engine];
   return defineCommand({
     flags: {
       peer: { value: 'NAME', summary: "host of the new primary (default: the follower's)" },

@@ -1,0 +1,98 @@
+/* The database servers that Kith runs. Code asks an engine's entry for whatever differs between them. */
+import type { Engine } from '../../ledger/volumes/roles-types.ts';
+
+export type DatabaseEngine = Engine | 'mysql';
+
+/** A built-in provider whose server Kith can run as an app. Its source is in `services/ENGINE`. */
+export type ServerKind = {
+  readonly title: string;
+  /** The add-ons' service, and the default name of the server's app. */
+  readonly provider: string;
+  /** The prefix of its CLI commands. */
+  readonly topic: string;
+  /** The command that opens its shell. */
+  readonly shellCommand: string;
+  /** The add-on's var that holds its URL. */
+  readonly configVar: string;
+  readonly urlScheme: string;
+  /** What follows the port in the administrator's URL. */
+  readonly adminPath: string;
+  /** The file ending of a dump, without the dot. */
+  readonly dumpEnding: string;
+  /** Whether its add-ons are dumped one by one, for backups and for the trash. */
+  readonly hasDumpBackups: boolean;
+  /** The Debian package of the server. */
+  readonly package: string;
+  /** Where the start script looks for the server on a host without Docker, as a glob. */
+  readonly programs: string;
+  /** The first format version whose agents know it. */
+  readonly format: number;
+} & (
+  | { readonly engine: Engine; readonly replicates: true }
+  /** Has no follower. Its volume gets a live copy, like any other. */
+  | { readonly engine: Exclude<DatabaseEngine, Engine>; readonly replicates: false }
+);
+
+export const ENGINES = {
+  postgresql: {
+    engine: 'postgresql',
+    title: 'PostgreSQL',
+    provider: 'kith-postgresql',
+    topic: 'pg',
+    shellCommand: 'pg:psql',
+    configVar: 'DATABASE_URL',
+    urlScheme: 'postgres',
+    adminPath: '/postgres',
+    dumpEnding: 'dump',
+    hasDumpBackups: true,
+    package: 'postgresql',
+    programs: '/usr/{lib/postgresql/*/,pgsql-*/,local/pgsql/,local/,}bin/postgres',
+    format: 1,
+    replicates: true,
+  },
+  redis: {
+    engine: 'redis',
+    title: 'Redis',
+    provider: 'kith-redis',
+    topic: 'redis',
+    shellCommand: 'redis:cli',
+    configVar: 'REDIS_URL',
+    urlScheme: 'redis',
+    adminPath: '',
+    dumpEnding: 'resp',
+    hasDumpBackups: false,
+    package: 'redis-server',
+    programs: '/usr/{local/,}bin/{redis,valkey}-server',
+    format: 1,
+    replicates: true,
+  },
+  mysql: {
+    engine: 'mysql',
+    title: 'MySQL',
+    provider: 'kith-mysql',
+    topic: 'mysql',
+    shellCommand: 'mysql:cli',
+    configVar: 'DATABASE_URL',
+    urlScheme: 'mysql',
+    adminPath: '',
+    dumpEnding: 'sql',
+    hasDumpBackups: true,
+    package: 'mariadb-server',
+    programs: '/usr/{local/,}{sbin,bin,libexec}/mariadbd',
+    format: 24,
+    replicates: false,
+  },
+} as const satisfies { readonly [Name in DatabaseEngine]: ServerKind & { readonly engine: Name } };
+
+export const ALL_ENGINES: readonly ServerKind[] = Object.values(ENGINES);
+export const DATABASE_ENGINES = Object.keys(ENGINES) as readonly DatabaseEngine[];
+
+/** The entry of an add-on service. Null for other providers. */
+export function serverKind(provider: string | null): ServerKind | null {
+  return ALL_ENGINES.find((kind) => kind.provider === provider) ?? null;
+}
+
+/** Whether a server can have a follower. The ledger knows only these engines. */
+export function replicates(engine: DatabaseEngine): engine is Engine {
+  return ENGINES[engine].replicates;
+}
