@@ -28,6 +28,7 @@ import type { keptDataEndpoints } from './kept-data.ts';
 import type { fileEndpoints } from './files.ts';
 import type { imageEndpoints, registryAccessEndpoints } from './images.ts';
 import type { updateEndpoints } from './updates.ts';
+import type { imageServerEndpoints } from './image-servers.ts';
 import type { importEndpoints, slugTransferEndpoints } from './imports.ts';
 import type { projectEndpoints } from './projects.ts';
 import type { installEndpoints } from './installs.ts';
@@ -108,6 +109,7 @@ type Group =
   | typeof imageEndpoints
   | typeof updateEndpoints
   | typeof registryAccessEndpoints
+  | typeof imageServerEndpoints
   | typeof importEndpoints
   | typeof slugTransferEndpoints
   | typeof projectEndpoints
