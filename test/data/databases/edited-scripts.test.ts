@@ -3,18 +3,16 @@ import { expect, test } from 'vitest';
 import { scriptsFolder, scriptsVersion } from '../../../outside/server-scripts.ts';
 import { judgeScripts } from '../../../src/data/databases/setup/judge-scripts.ts';
 import { stampOf } from '../../../src/data/databases/setup/was-shipped.ts';
+import { DATABASE_ENGINES } from '../../../src/lib/databases/engines.ts';
 
 const [OWN, OTHER, EDITED] = ['a'.repeat(40), 'b'.repeat(40), 'c'.repeat(40)];
 
-test.each(['postgresql', 'redis'] as const)(
-  'the stamp of the %s scripts names their version',
-  async (engine) => {
-    const stamps = readdirSync(scriptsFolder(engine)).filter((name) => name.startsWith(stampOf('')));
-    expect(stamps, `Rename the stamp in services/${engine}, in the commit that changes the scripts`).toEqual([
-      stampOf(await scriptsVersion(engine)),
-    ]);
-  },
-);
+test.each(DATABASE_ENGINES)('the stamp of the %s scripts names their version', async (engine) => {
+  const stamps = readdirSync(scriptsFolder(engine)).filter((name) => name.startsWith(stampOf('')));
+  expect(stamps, `Rename the stamp in services/${engine}, in the commit that changes the scripts`).toEqual([
+    stampOf(await scriptsVersion(engine)),
+  ]);
+});
 
 test.each([
   ['this version', OWN, [], 'current'],

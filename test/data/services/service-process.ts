@@ -1,3 +1,4 @@
+import type { DatabaseEngine } from '../../../src/lib/databases/engines.ts';
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -36,7 +37,7 @@ export class ServiceProcess implements AsyncDisposable {
     process.once('exit', this.#onExit);
   }
 
-  static async make(service: 'postgresql' | 'redis'): Promise<ServiceProcess> {
+  static async make(service: DatabaseEngine): Promise<ServiceProcess> {
     return new ServiceProcess(service, await freePort());
   }
 
