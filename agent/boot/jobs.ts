@@ -26,6 +26,7 @@ import { nearApp } from '../../src/hosts/nearness/near-app.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import type { PeerState } from '../../src/peer/state.ts';
 import type { DynoTails } from '../peer/dyno-tails.ts';
+import { isIsolated } from '../../src/ledger/apps/isolation.ts';
 
 /** Connects the scheduler to the peer's state and to its one-off dynos. */
 export async function openJobs(
@@ -84,6 +85,7 @@ function runnersAmong(
       variants: variantsOf(app, release.slug),
       near: nearApp(peerStatusesIn(state), app),
       isInGroup: app.group !== null,
+      isIsolated: isIsolated(app),
       container: release.slug && containerRulesOf(app, job.type, release.slug),
     });
   } catch (error) {

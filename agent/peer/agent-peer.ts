@@ -63,6 +63,7 @@ import { nearApp } from '../../src/hosts/nearness/near-app.ts';
 import { BY_KITH } from '../lib/by-kith.ts';
 import { isTestDyno } from '../../src/lib/names/test-dyno.ts';
 import { catchUp } from './neighbours.ts';
+import { isIsolated } from '../../src/ledger/apps/isolation.ts';
 
 const STOP_MS = 5_000;
 /** Facts usually arrive within 0.1 s. The dyno runs even if they are lost. */
@@ -222,11 +223,13 @@ export class AgentPeer implements LocalPeer {
       variants: variantsOf(app, release.slug),
       near: nearApp(this.peers(), app),
       isInGroup: app.group !== null,
+      isIsolated: isIsolated(app),
       container: release.slug && containerRulesOf(app, request.type ?? ONE_OFF_TYPE, release.slug),
       ...(server && {
         slug: server.slug,
         variants: variantsOf(server.app, server.slug),
         isInGroup: false,
+        isIsolated: false,
         container: null,
       }),
     });

@@ -9,6 +9,7 @@ import type { AppId } from '../../src/ids.ts';
 import { OPEN_SOCKETS } from '../../src/network/routing/ports/open-services.ts';
 import type { KeptChore } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
+import { isIsolated } from '../../src/ledger/apps/isolation.ts';
 
 const RETRY_MS = 3_000;
 const ADMIT_MS_MAX = 30_000;
@@ -19,6 +20,8 @@ type Parts = {
   readonly loop: { readonly state: PeerState };
   /** Schedules a new route table, which leads to `onTable`. */
   readonly refresh: () => void;
+  /** The kernel's shortcuts to databases, which must leave out a copy's dyno before it starts. */
+  readonly forwards: { readonly settled: Promise<void>; withdrawn(signal: AbortSignal): Promise<void> };
   readonly chores: Chores;
   readonly closing: AbortSignal;
 };
@@ -62,10 +65,10 @@ export class GroupKeeper implements GroupWatcher {
 
   /** Dynos outside any group wait only while the router takes their address for that of an earlier dyno. */
   async admit(dyno: NetworkedDyno): Promise<void> {
-    const { closing } = this.#parts;
+    const { closing, forwards } = this.#parts;
     const deadline = performance.now() + ADMIT_MS_MAX;
     this.refresh();
-    while (!this.#isRouted(dyno)) {
+    while (!this.#isRouted(dyno) || !this.#hasOwnFence(dyno)) {
       if (closing.aborted || performance.now() > deadline) {
         throw new PlatformError('unavailable', "This host's router is not ready for service names", {
           hint: 'Run `kith doctor`',
@@ -74,6 +77,15 @@ export class GroupKeeper implements GroupWatcher {
       await pause(ADMIT_EVERY_MS, closing);
     }
     if (this.#groupOf(dyno) !== undefined) await this.#link();
+    if (this.#table?.fences?.[dyno.host] === undefined) return;
+    await forwards.settled;
+    await forwards.withdrawn(closing);
+  }
+
+  #hasOwnFence({ app: id, host }: NetworkedDyno): boolean {
+    const app = this.#parts.loop.state.fold.view.apps.get(id);
+    const fence = this.#table?.fences?.[host];
+    return app !== undefined && isIsolated(app) ? fence?.apps[0] === id : fence === undefined;
   }
 
   #groupOf(dyno: NetworkedDyno): string | undefined {

@@ -8,6 +8,7 @@ import { uuidOf } from '../lib/names/uuids.ts';
 import { isoTime } from '../lib/text/iso-time.ts';
 import { currentRelease } from '../ledger/releases/current-release.ts';
 import { isKithServer } from '../lib/databases/servers.ts';
+import { isIsolated } from '../ledger/apps/isolation.ts';
 
 export type AppRef = { readonly id: string; readonly name: string };
 
@@ -23,6 +24,8 @@ export type AppResource = {
   readonly direct_url?: string;
   /** Present for Kith's own database servers, which lists for people leave out. */
   readonly internal?: true;
+  /** Present if `kith apps:copy` made the app. `of` is the original's id. */
+  readonly copy?: { readonly of: string; readonly finished: boolean; readonly isolated: boolean };
   readonly git_url: string;
   readonly owner: UserResource;
   readonly region: NamedResource;
@@ -75,6 +78,7 @@ export function appResource(
     best_url: urls.best ?? urls.web,
     ...(urls.direct == null ? {} : { direct_url: urls.direct }),
     ...(isKithServer(app) && { internal: true }),
+    ...(app.copy && { copy: { of: app.copy.of, finished: app.copy.isFinished, isolated: isIsolated(app) } }),
     git_url: urls.git,
     owner: userResource(app.owner),
     region: regionRef(),

@@ -3,6 +3,7 @@ import type { App } from '../ledger/apps/app-types.ts';
 import { uuidOf } from '../lib/names/uuids.ts';
 import { isoTime } from '../lib/text/iso-time.ts';
 import { ONE_ARCHITECTURE } from '../lib/settings/one-architecture.ts';
+import { OPEN_COPY } from '../ledger/apps/isolation.ts';
 
 /** Features that can be enabled per app. */
 export const FEATURES = [
@@ -21,7 +22,16 @@ export const FEATURES = [
     display_name: 'One Architecture',
     description: 'Run each release only on the architecture for which it was deployed',
   },
+  {
+    name: OPEN_COPY,
+    display_name: 'Open Copy',
+    description: "End this copy's isolation, so that it can reach its original's data and run without Docker",
+  },
 ] as const;
+
+export function featuresOf({ copy }: App): readonly (typeof FEATURES)[number][] {
+  return FEATURES.filter(({ name }) => name !== OPEN_COPY || copy !== undefined);
+}
 
 export type FeatureResource = ReturnType<typeof featureResource>;
 
@@ -40,11 +50,15 @@ export function featureResource(app: App, feature: (typeof FEATURES)[number]) {
 }
 
 export function mustFindFeature(app: App, idOrName: string): (typeof FEATURES)[number] {
-  const found = FEATURES.find(({ name }) => name === idOrName || uuidOf('app-feature', name) === idOrName);
+  const found = featuresOf(app).find(
+    ({ name }) => name === idOrName || uuidOf('app-feature', name) === idOrName,
+  );
   if (found !== undefined) return found;
   throw notFound(
     'app_feature',
     `Couldn't find the feature "${idOrName}" of "${app.name}".`,
-    `Available features: ${FEATURES.map(({ name }) => `"${name}"`).join(', ')}`,
+    `Available features: ${featuresOf(app)
+      .map(({ name }) => `"${name}"`)
+      .join(', ')}`,
   );
 }

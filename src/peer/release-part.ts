@@ -26,6 +26,7 @@ import { peerStatusesIn } from './peer-statuses.ts';
 import { slugOn } from '../ledger/releases/variants.ts';
 import { bestFirst } from '../hosts/nearness/best-first.ts';
 import { nearApp } from '../hosts/nearness/near-app.ts';
+import { isIsolated } from '../ledger/apps/isolation.ts';
 
 /** Another peer's attempt may already be on its way here. */
 const ASSIGN_DELAY_MS = 100;
@@ -149,7 +150,10 @@ function roomiestFor(work: Work, app: App, whole: SlugRef): PeerId | null {
     .filter(({ peer }) => peer !== state.self || !state.stopping)
     .filter(({ arch }) => slugOn(app, slug, arch) !== null)
     .filter((facts) => volumes.every(({ peer, stopped }) => peer === facts.peer && stopped === null))
-    .filter(({ runtime }) => (slug.format !== 'image' && app.group === null) || runtime === 'docker')
+    .filter(
+      ({ runtime }) =>
+        (slug.format !== 'image' && app.group === null && !isIsolated(app)) || runtime === 'docker',
+    )
     .filter((facts) => runsStack(facts, slug.stack))
     .filter((facts) => whyNoStart(facts, containerRulesOf(app, RELEASE_TYPE, slug)) === null)
     .filter((facts) => spareOf(facts) >= memoryMiB);

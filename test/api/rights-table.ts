@@ -180,6 +180,11 @@ user           write           POST   /kith/addons/:addon/actions/kill
 user           write           POST   /kith/addons/:addon/actions/killall
 user           read            GET    /kith/addons/:addon/server
 user           read            GET    /kith/imports
+deploy         write-protected POST   /kith/apps/:app/app-copies
+operate        write-protected POST   /kith/apps/:app/copy/addons/:addon
+operate        write-protected POST   /kith/apps/:app/copy/finish
+deploy         write-protected POST   /kith/apps/:app/copy/release
+operate        write-protected POST   /kith/apps/:app/copy/volumes/:volume
 view           read            GET    /kith/apps/:app/import
 manage         write-protected PUT    /kith/apps/:app/import
 deploy         read-protected  GET    /kith/apps/:app/import/progress

@@ -10,6 +10,7 @@ import { fileRoutes } from './files.ts';
 import type { Route } from '../router.ts';
 import { addonDataRoutes } from './addon-data.ts';
 import { addonTrashRoutes } from './addon-trash.ts';
+import { appCopyRoutes } from './app-copies.ts';
 import { appTrashRoutes } from './app-trash.ts';
 import { attachmentRoutes } from './addon-attachments.ts';
 import { partnerRoutes } from './addon-partner.ts';
@@ -193,6 +194,7 @@ const RESOURCES: readonly Route[] = [
   ...addonRoutes,
   ...addonDataRoutes,
   ...addonTrashRoutes,
+  ...appCopyRoutes,
   ...appTrashRoutes,
   ...selfTestRoutes,
   ...partnerRoutes,

@@ -1,4 +1,4 @@
-import { FEATURES, featureResource, mustFindFeature } from '../../../src/api/feature.ts';
+import { featureResource, featuresOf, mustFindFeature } from '../../../src/api/feature.ts';
 import type { FeatureResource } from '../../../src/api/feature.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { featureEndpoints } from '../../../src/api/endpoints/features.ts';
@@ -16,7 +16,7 @@ export const featureRoutes = [
 function list(request: ApiRequest): Reply<readonly FeatureResource[]> {
   const app = request.app();
   return request.list(
-    FEATURES.map((feature) => featureResource(app, feature)),
+    featuresOf(app).map((feature) => featureResource(app, feature)),
     ['name', 'id'],
   );
 }

@@ -15,6 +15,10 @@ import type { AgentContext } from '../context.ts';
 import { wantedWebPorts } from './web-ports.ts';
 import { urlPorts } from '../../../src/api/routing/web-url.ts';
 import { openRoutes } from '../../../src/peer/routes/open-routes.ts';
+import { fenceRoutes } from '../../../src/peer/routes/fence-routes.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { AddonId } from '../../../src/ids.ts';
+import type { Sealed } from '../../../src/ledger/values.ts';
 
 export type RouteFeed = {
   /** Resolves once the router follows the current state. */
@@ -29,7 +33,7 @@ export function feedRoutes(
   router: RouterHandle,
   runtime: Runtime,
   routerHost: string,
-  forwards: Pick<ForwardKeeper, 'follow'>,
+  forwards: Pick<ForwardKeeper, 'follow' | 'settled' | 'withdrawn'>,
 ): RouteFeed {
   const { internalHost, dynoNetworks = [], groups: network } = runtime;
   const address = routerAddress(routerHost, internalHost);
@@ -41,11 +45,20 @@ export function feedRoutes(
   let sentFrom: readonly unknown[] = [];
   let served = Promise.resolve();
   const refresh = coalesce(() => tasks.run('set routes', send));
-  const keeper = network && new GroupKeeper({ network, loop, refresh, chores, closing });
+  const keeper = network && new GroupKeeper({ network, loop, refresh, forwards, chores, closing });
   const naming = chores.keep({
     name: 'name apps in dynos',
     run: () => last !== null && address !== null && runtime.nameApps?.(namesWithoutDns(last), address),
   });
+  const open = (addon: AddonId, name: string, sealed: Sealed): string => {
+    try {
+      return keys.open(addon, name, sealed);
+    } catch (error) {
+      // Without the data key, the dyno cannot start either.
+      if (error instanceof PlatformError) return '';
+      throw error;
+    }
+  };
   const send = async (): Promise<void> => {
     const httpsPort = urlPorts(loop.state.fold.view, router).https;
     if (httpsPort !== settings.httpsPort) [settings, built] = [{ ...settings, httpsPort }, null];
@@ -61,6 +74,7 @@ export function feedRoutes(
       ...built.table,
       ...groups,
       ...published,
+      ...fenceRoutes(loop.state.fold.view, network?.dynos() ?? [], open),
       ...ofSites,
       webPorts,
       ...(config.home != null && { home: config.home }),

@@ -21,6 +21,7 @@ type Wanted = {
   readonly variants?: readonly Variant[];
   readonly near?: NearApp;
   readonly isInGroup?: boolean;
+  readonly isIsolated?: boolean;
   readonly container?: ContainerRules | null;
   /** Name of a dyno size. */
   readonly size: string;
@@ -67,6 +68,7 @@ function obstacleAt(facts: PeerFacts, wanted: Wanted): string | null {
   if (slug?.format === 'image' && facts.runtime !== 'docker')
     return 'cannot run a container image without Docker';
   if (isInGroup === true && facts.runtime !== 'docker') return 'cannot provide service names without Docker';
+  if (wanted.isIsolated === true && facts.runtime !== 'docker') return 'cannot isolate a copy without Docker';
   if (volumes.some(({ isShared }) => isShared) && facts.runtime !== 'docker')
     return 'cannot share a volume without Docker';
   if (!runsStack(facts, slug?.stack)) return `cannot run the stack ${slug?.stack}`;

@@ -66,6 +66,8 @@ export class ForwardKeeper implements Disposable {
   /** An installed helper outlives upgrades. One that knows no shortcuts must still open and forward ports. */
   #isHelperOld = false;
   #isHelperWell = false;
+  /** The helper cannot leave clients out of a shortcut. Closing it instead cuts no connection. */
+  #lacksExceptions = false;
   /** Null until the first wish: the previous agent may have left rules. */
   #hasRules: boolean | null = null;
   #tried: PromiseWithResolvers<void> | null = null;
@@ -90,6 +92,7 @@ export class ForwardKeeper implements Disposable {
     });
     parts.helper.onLost(() => {
       this.#isHelperOld = false;
+      this.#lacksExceptions = false;
       // Only a helper can cut connections, so the next one must start now.
       if (this.#isHelperWell && this.#granted.size > 0) this.#soon(RECHECK_MS);
     });
@@ -146,7 +149,12 @@ export class ForwardKeeper implements Disposable {
     const { listening, failed } = this.#ports;
     return this.#shortcuts
       .filter(({ port }) => !this.#isHelperOld && failed.every(({ number }) => number !== port))
-      .map((each) => ({ ...each, isOpen: each.isOpen && listening.includes(each.port) }));
+      .map((each) => ({ ...each, isOpen: each.isOpen && listening.includes(each.port) }))
+      .map(({ except, ...each }) =>
+        except === undefined
+          ? each
+          : { ...each, ...(this.#lacksExceptions ? { isOpen: false } : { except }) },
+      );
   }
 
   /** The shortcuts that the kernel may still have, although they are no longer wanted. */
@@ -228,8 +236,9 @@ export class ForwardKeeper implements Disposable {
       if (!(error instanceof HelperError) || error.problem === 'helper-failed') throw error;
       this.#granted = before;
       if (error.problem === 'no-helper' || shortcuts.length === 0) throw error;
-      this.#isHelperOld = true;
-      return this.#ask(wish, []);
+      if (shortcuts.some(({ except }) => except !== undefined)) this.#lacksExceptions = true;
+      else this.#isHelperOld = true;
+      return this.#ask(wish, this.#wanted());
     }
   }
 
@@ -251,8 +260,8 @@ export class ForwardKeeper implements Disposable {
   }
 }
 
-function keyOf({ to, toPort, isOpen }: Shortcut): string {
-  return `${to}:${toPort} ${isOpen}`;
+function keyOf({ to, toPort, isOpen, except = [] }: Shortcut): string {
+  return `${to}:${toPort} ${isOpen} ${except.join()}`;
 }
 
 function problemOf(error: unknown): ForwardProblem {

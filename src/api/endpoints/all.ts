@@ -2,6 +2,7 @@ import type { absentEndpoints } from './absent.ts';
 import type { accountEndpoints } from './account.ts';
 import type { addonDataEndpoints } from './addon-data.ts';
 import type { addonTrashEndpoints } from './addon-trash.ts';
+import type { appCopyEndpoints } from './app-copies.ts';
 import type { appTrashEndpoints } from './app-trash.ts';
 import type { addonEndpoints, attachmentEndpoints, addonServiceEndpoints } from './addons.ts';
 import type { appSetupEndpoints, reviewAppEndpoints } from './app-setups.ts';
@@ -76,6 +77,7 @@ type Group =
   | typeof accountEndpoints
   | typeof addonDataEndpoints
   | typeof addonTrashEndpoints
+  | typeof appCopyEndpoints
   | typeof appTrashEndpoints
   | typeof addonEndpoints
   | typeof attachmentEndpoints

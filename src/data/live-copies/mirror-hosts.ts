@@ -22,6 +22,7 @@ import { bestFirst, nearTo } from '../../hosts/nearness/best-first.ts';
 import { placesOf } from '../../hosts/nearness/places.ts';
 import { copyRoomMiB, GROWTH, keepsReserve } from '../../lib/limits/disk-reserve.ts';
 import { usedOnVolumesDisk } from '../../lib/limits/size-guesses.ts';
+import { isIsolated } from '../../ledger/apps/isolation.ts';
 
 type Peers = readonly PeerStatus[];
 type User = { readonly app: App; readonly type: ProcessType };
@@ -189,7 +190,10 @@ export function misfitFor(users: readonly User[], host: PeerFacts, isShared: boo
     const { arch, format, stack } = slugFor(whole, type);
     if (slugOn(app, slugFor(whole, type), host.arch) === null)
       return `is ${host.arch}, while "${app.name}" is built for ${arch}`;
-    if (host.runtime !== 'docker' && (isShared || format === 'image' || app.group !== null))
+    if (
+      host.runtime !== 'docker' &&
+      (isShared || format === 'image' || app.group !== null || isIsolated(app))
+    )
       return `needs Docker to run "${app.name}"`;
     if (!runsStack(host, stack)) return `cannot run the stack ${stack}`;
     const lack = folderObstacle(host, containerRulesOf(app, type, whole));

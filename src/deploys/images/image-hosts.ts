@@ -17,6 +17,7 @@ import { slugOn } from '../../ledger/releases/variants.ts';
 import { areNear, placesOf } from '../../hosts/nearness/places.ts';
 import { copyRoomMiB, hasRoomToGrow } from '../../lib/limits/disk-reserve.ts';
 import { bestFirst } from '../../hosts/nearness/best-first.ts';
+import { isIsolated } from '../../ledger/apps/isolation.ts';
 
 type Apps = Pick<View, 'apps'>;
 
@@ -57,6 +58,7 @@ export function hostForVolume(view: Apps, app: App, peers: readonly PeerStatus[]
 }
 
 function runsRelease(app: App, host: PeerFacts): boolean {
+  if (isIsolated(app) && host.runtime !== 'docker') return false;
   const whole = currentSlug(app);
   if (whole === null) return true;
   const slug = slugFor(whole, 'web');

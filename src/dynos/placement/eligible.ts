@@ -188,9 +188,10 @@ export function explainUnplaced(snapshot: ClusterSnapshot, slot: WantedSlot): st
   return parts.length === 0 ? 'It keeps crashing' : `No host can run it: ${parts.join(', ')}`;
 }
 
-function dockerNeed({ format, isInGroup, volumes }: WantedSlot): string | null {
+function dockerNeed({ format, isInGroup, isIsolated, volumes }: WantedSlot): string | null {
   if (format === 'image') return 'run a container image';
   if (isInGroup === true) return 'provide service names';
+  if (isIsolated === true) return 'isolate a copy';
   return volumes.some(({ isShared }) => isShared) ? 'share a volume' : null;
 }
 

@@ -40,6 +40,8 @@ export type WantedSlot = {
   readonly format: 'slug' | 'image';
   /** The app is in a group, whose service names need a container. */
   readonly isInGroup?: true;
+  /** The app is an isolated copy, which needs a container too. */
+  readonly isIsolated?: true;
   /** Absent for the default stack, and for container images, which have none. */
   readonly stack?: string;
   /** The stack image, once a host has chosen it; see `src/peer/patches/choose-root.ts`. */

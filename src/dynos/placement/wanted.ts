@@ -38,6 +38,7 @@ import { holdOf } from '../../ledger/outcomes/standing.ts';
 import { TEST_INDEX } from '../../lib/names/test-dyno.ts';
 import { slugTimeoutsOf } from '../../ledger/containers/slug-timeouts.ts';
 import { slugPortOf } from '../../ledger/containers/slug-port.ts';
+import { isIsolated } from '../../ledger/apps/isolation.ts';
 
 type Made = { readonly members: View['members']; readonly slots: readonly WantedSlot[] };
 type Chunk = { readonly apps: readonly App[]; readonly ids: ReadonlySet<AppId>; made?: Made };
@@ -229,6 +230,7 @@ function slotsOf(
       ...(slug.isForDocker && { isForDocker: true }),
       volumes,
       ...(app.group === null ? {} : { isInGroup: true }),
+      ...(isIsolated(app) && { isIsolated: true }),
       ...(isSingleton(app, entry.type) ? { singleton: true } : {}),
       ...pinOf(view, app, entry),
       ...(checks.length === 0 ? {} : { checks }),

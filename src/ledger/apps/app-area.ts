@@ -2,7 +2,7 @@ import { transferApp } from '../access/decide-collaborator.ts';
 import { anywhere, atApp, type Area } from '../area.ts';
 import { appBodies } from './app-bodies.ts';
 import type { AppBody, AppCommand } from './app-types.ts';
-import { createApp, setBuildpacks, setGiven, setLayout, updateApp } from './decide-app.ts';
+import { createApp, finishCopy, setBuildpacks, setGiven, setLayout, updateApp } from './decide-app.ts';
 import { restartFormation, scaleFormation, setAutosleep } from './decide-formation.ts';
 import { appFolds } from './fold-app.ts';
 import { holdStack, setFooting, setPin, setSingleton } from './decide-placement.ts';
@@ -17,6 +17,7 @@ export const appArea: Area<AppBody, AppCommand> = {
       home: ({ app, name }, view) => (name !== undefined && name !== view.apps.get(app)?.name ? name : app),
       decide: updateApp,
     },
+    'app.copied': { home: atApp, decide: finishCopy },
     'app.given': { home: anywhere, decide: setGiven },
     'app.destroy': { home: atApp, decide: destroyApp },
     'project.destroy': { home: anywhere, decide: destroyProject },

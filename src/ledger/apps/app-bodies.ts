@@ -19,6 +19,7 @@ export const appBodies: BodySchemas<AppBody> = {
     request,
     compresses: z.literal(true).exactOptional(),
     namesStack: z.literal(true).exactOptional(),
+    copyOf: app.exactOptional(),
   }),
   'app.update': z.object({
     app,
@@ -29,6 +30,7 @@ export const appBodies: BodySchemas<AppBody> = {
     namesStack: z.literal(true).exactOptional(),
     features: z.record(name, z.boolean()).exactOptional(),
     given: givenChanges,
+    isCopied: z.literal(true).exactOptional(),
   }),
   'app.destroy': z.object({
     app,

@@ -78,6 +78,7 @@ export type AppState = {
   readonly buildpacks: Register<readonly string[]>;
   readonly stack: Register<string>;
   readonly hasNamedStack: boolean;
+  readonly isCopied?: true;
   readonly footings: ReadonlyMap<string, Register<Footing>>;
   readonly formation: ReadonlyMap<ProcessType, Register<Omit<FormationEntry, 'type' | 'updatedAt'>>>;
   readonly formationChanges: number;
@@ -220,6 +221,7 @@ export function toApp(
       [...state.features].flatMap(([feature, writes]) => (writes[0]?.value === true ? [feature] : [])),
     ),
     ...givenField(Object.fromEntries(latest(state.given, ({ value }) => value))),
+    ...(created.body.copyOf && { copy: { of: created.body.copyOf, isFinished: state.isCopied === true } }),
     destroyed,
     ...(fate && { fate }),
     releases: releases.releases,

@@ -55,6 +55,8 @@ export type AppBody =
       readonly compresses?: true;
       /** See `hasNamedStack`. */
       readonly namesStack?: true;
+      /** See `App.copy`. Since format 24. */
+      readonly copyOf?: AppId;
     }
   | {
       readonly kind: 'app.update';
@@ -68,6 +70,8 @@ export type AppBody =
       /** Features to enable or disable. */
       readonly features?: Readonly<Record<string, boolean>>;
       readonly given?: GivenChanges;
+      /** The copy is finished. Since format 24. */
+      readonly isCopied?: true;
     }
   | TrashBody
   | FootingBody
@@ -122,7 +126,9 @@ export type AppCommand =
       readonly fallbackName: string;
       readonly stack?: string;
       readonly namesStack?: true;
+      readonly copyOf?: AppId;
     }
+  | { readonly type: 'app.copied'; readonly app: AppId }
   | {
       readonly type: 'app.update';
       readonly app: AppId;
@@ -185,6 +191,8 @@ export type App = Traffic & {
   /** Names of the enabled features. */
   readonly features: ReadonlySet<string>;
   readonly given?: Given;
+  /** Present if `kith apps:copy` made the app. Until it is finished, a repeat may replace its data. See isolation.ts. */
+  readonly copy?: { readonly of: AppId; readonly isFinished: boolean };
   readonly destroyed: boolean;
   /** Absent if the app was never destroyed. */
   readonly fate?: Fate;

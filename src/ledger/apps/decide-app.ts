@@ -40,7 +40,7 @@ export function mustRelease(app: App, id: ReleaseId): Release {
 /** As on Heroku, a new app starts with two releases. */
 export function createApp(
   fold: Fold,
-  { app, name, fallbackName, stack, namesStack }: CommandOf<'app.create'>,
+  { app, name, fallbackName, stack, namesStack, copyOf }: CommandOf<'app.create'>,
   { user, request }: CommandContext,
 ): readonly OpDraft[] {
   if (fold.state.apps.has(app))
@@ -68,6 +68,7 @@ export function createApp(
         request,
         ...COMPRESSION_MARK,
         ...(namesStack && { namesStack }),
+        ...(copyOf && { copyOf }),
       },
     },
     { parents: [draftRef(0)], body: release('Initial release') },
@@ -104,6 +105,12 @@ export function updateApp(
   ];
   const body = { kind: 'app.update', app: app.id, ...name, ...maintenance, ...stack, ...features } as const;
   return [{ parents: [...new Set(parents)], body }];
+}
+
+export function finishCopy(fold: Fold, command: CommandOf<'app.copied'>): readonly OpDraft[] {
+  const { app } = mustApp(fold, command.app);
+  if (app.copy?.isFinished !== false) return [];
+  return [{ parents: [], body: { kind: 'app.update', app: app.id, isCopied: true } }];
 }
 
 export function setGiven(fold: Fold, command: CommandOf<'app.given'>): readonly OpDraft[] {

@@ -118,6 +118,8 @@ export function formationAfterDeploy(
   if (app.formation.size === 0) {
     // The source still runs the app, so the import decides what may run twice.
     if (app.imported !== null && app.imported.stage !== 'done') return [];
+    // Its data may not be there yet.
+    if (app.copy?.isFinished === false) return [];
     const isPush = skipsAppJson === true && app.setup?.settled !== null;
     const declared = setup && isPush ? pushedFormation(setup, format === 'image') : setup?.formation;
     const asked = { web: { quantity: 1, size: null }, ...declared };

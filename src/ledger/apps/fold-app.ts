@@ -17,13 +17,15 @@ export const appFolds: Folds<AppBody> = {
     rename(app, op, body.name);
     app.hasNewPorts = true;
   },
-  'app.update': (app, op, { name, owner, maintenance, stack, namesStack, features = {}, given = {} }) => {
+  'app.update': (app, op, body) => {
+    const { name, owner, maintenance, stack, namesStack, isCopied, features = {}, given = {} } = body;
     const { state } = app;
     if (name !== undefined) rename(app, op, name);
     if (owner !== undefined) app.set({ owner: writtenBy(op, state.owner, owner) });
     if (maintenance !== undefined) app.set({ maintenance: writtenBy(op, state.maintenance, maintenance) });
     if (stack !== undefined) app.set({ stack: writtenBy(op, state.stack, stack) });
     if (namesStack) app.set({ hasNamedStack: true });
+    if (isCopied) app.set({ isCopied });
     for (const [feature, on] of Object.entries(features)) {
       app.change('features', feature, (before) => writtenBy(op, before, on));
     }

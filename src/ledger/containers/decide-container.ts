@@ -13,6 +13,7 @@ import {
   type ContainerSettings,
 } from './container-types.ts';
 import { unmarked } from './unmarked.ts';
+import { mustKeepIsolation } from '../apps/isolation.ts';
 
 export function updateContainer(fold: Fold, command: ContainerCommand): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
@@ -32,6 +33,8 @@ export function updateContainer(fold: Fold, command: ContainerCommand): readonly
   if (on !== undefined && on !== (before?.mayBeRoot ?? false))
     drafts.push({ parents: headsOf(registers?.root), body: { kind: 'container.root', ...about, on } });
   const { privileges } = command;
+  const held = new Set(before?.privileges?.map((each) => JSON.stringify(each)));
+  mustKeepIsolation(fold.view, app, privileges?.filter((each) => !held.has(JSON.stringify(each))) ?? []);
   if (privileges !== undefined && JSON.stringify(privileges) !== JSON.stringify(before?.privileges ?? []))
     drafts.push({
       parents: headsOf(registers?.privileges),

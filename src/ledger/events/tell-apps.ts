@@ -143,7 +143,14 @@ export const APP_TELLERS = {
 } satisfies Partial<Tellers>;
 
 /** Each field has a line, so that the compiler refuses a new setting that leaves no event. */
-function tellSettings({ name, owner, maintenance, stack, features = {} }: OpBodyOf<'app.update'>): Telling[] {
+function tellSettings({
+  name,
+  owner,
+  maintenance,
+  stack,
+  isCopied,
+  features = {},
+}: OpBodyOf<'app.update'>): Telling[] {
   const told: Record<Exclude<keyof OpBodyOf<'app.update'>, 'kind' | 'app'>, Telling | false> = {
     name: name !== undefined && change`Renamed the app to ${name}`,
     owner: owner !== undefined && change`Transferred the app to ${owner}`,
@@ -154,6 +161,7 @@ function tellSettings({ name, owner, maintenance, stack, features = {} }: OpBody
     namesStack: false,
     // These are only stored, so that they read back.
     given: false,
+    isCopied: isCopied === true && change`Finished the copy`,
   };
   return Object.values(told).filter((each) => each !== false);
 }

@@ -9,6 +9,7 @@ import { RELEASE_TYPE } from '../releases/release-status.ts';
 import type { View } from '../view.ts';
 import type { AppGroup } from './group-types.ts';
 import { groupsOf, serviceAddress } from './groups-of.ts';
+import { mustNotJoinOriginal } from '../apps/isolation.ts';
 
 /** Bounds the firewall rules of each dyno. */
 const GROUP_NAMES_MAX = 250;
@@ -17,6 +18,7 @@ export function setGroup(fold: Fold, { app: id, group }: CommandOf<'group.set'>)
   const { state, app } = mustApp(fold, id);
   if (group !== null) {
     mustHaveSoundTypes(group);
+    mustNotJoinOriginal(fold.view, app, group.id);
     mustBeOnlyGroup(fold.view, group);
     mustHaveFreeNames(fold.view, app, group);
   }

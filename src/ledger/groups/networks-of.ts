@@ -8,6 +8,7 @@ import type { App } from '../apps/app-types.ts';
 import type { View } from '../view.ts';
 import type { SharedNetwork } from './group-types.ts';
 import { groupsOf } from './groups-of.ts';
+import { isIsolated } from '../apps/isolation.ts';
 
 type Members = ReadonlyMap<string, readonly App[]>;
 
@@ -22,6 +23,7 @@ export function appsIn(view: View, network: SharedNetwork): readonly App[] {
 }
 
 export function networksOf(view: View, app: App): readonly SharedNetwork[] {
+  if (isIsolated(app)) return [];
   return (app.group?.networks ?? []).filter(
     ({ user }) => user === null || mayOperate(actorOf(view, user), app),
   );

@@ -61,7 +61,7 @@ export function deploy(
   by: CommandContext,
 ): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
-  const { slug, isForced } = command;
+  const { slug, isForced, skipsCommand } = command;
   mustSuitData(fold.view, app, slug);
   const description = deployDescription(command.description, slug.commit ?? slug.id);
   return [
@@ -71,6 +71,7 @@ export function deploy(
       slug,
       config: {},
       ...(isForced && { isForced }),
+      ...(skipsCommand && { skipsCommand }),
     }),
     ...formationNow({ state, app }, slug, by),
   ];

@@ -221,6 +221,7 @@ export type ReleaseCommand =
       readonly slug: SlugRef;
       readonly description: string;
       readonly isForced?: true;
+      readonly skipsCommand?: true;
     }
   | { readonly type: 'release.rollback'; readonly app: AppId; readonly to: ReleaseId }
   /** Records which peer is about to run the release command. Writes nothing if the release already has a result. */

@@ -9,6 +9,7 @@ import { headsOf } from '../register.ts';
 import { mustVolume } from './decide-volume.ts';
 import { mustSuitType, SHARES_MAX } from './mount-rules.ts';
 import { shareKey } from './shares.ts';
+import { mustUseOnlyCopies } from '../apps/isolation.ts';
 
 export function shareVolume(fold: Fold, command: CommandOf<'volume.share'>): readonly OpDraft[] {
   const { path, from } = command;
@@ -19,6 +20,7 @@ export function shareVolume(fold: Fold, command: CommandOf<'volume.share'>): rea
   if (before?.volume === from?.volume && before?.isReadOnly === from?.isReadOnly) return [];
   if (from !== null) {
     const { volume } = mustVolume(fold, from.owner, from.volume);
+    mustUseOnlyCopies(fold.view, app, from.owner, 'a volume');
     if (before?.volume !== volume.id) mustHaveRoom(app, type, path);
     mustSuitType(fold.view, app, volume, { type, path, isShare: true });
   }

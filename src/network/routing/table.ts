@@ -7,6 +7,7 @@ import type { Hosts } from './hosts.ts';
 import type { DynoPorts, RoutingRules } from '../../ledger/traffic/rule-types.ts';
 import type { TimeSpan } from '../../ledger/releases/file-times.ts';
 import type { Resident, Rivals } from './stop-request.ts';
+import type { Fence } from './ports/fences.ts';
 
 /**
  * Where to reach a dyno. `host` and `port` point to the dyno if it is local, and otherwise to its peer's proxy
@@ -157,6 +158,8 @@ export type RouteTable = {
   readonly floating?: readonly string[];
   /** The group of each local dyno that has one, by the dyno's address. */
   readonly groupAt?: Readonly<Record<string, string>>;
+  /** What the local dynos of isolated copies may reach, by the dyno's address. Absent if there are none. */
+  readonly fences?: Readonly<Record<string, Fence>>;
   /** `clients` is by the dyno's address. Absent if there are none. See open-services.ts. */
   readonly open?: OpenLookups & { readonly clients: Readonly<Record<string, OpenClient>> };
   /** Addresses of the local dynos that other routers may request, by dyno id. Includes draining dynos. */

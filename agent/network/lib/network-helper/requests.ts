@@ -35,6 +35,7 @@ const SHORTCUT = z.strictObject({
   to: z.ipv4(),
   toPort: PORT,
   isOpen: z.boolean(),
+  except: z.array(z.ipv4()).min(1).max(65_536).readonly().optional(),
 });
 
 export const REQUESTS = {

@@ -123,10 +123,11 @@ function chain(table: string, name: string, type: string, rules: readonly string
   return [...lines, ...rules.map((rule) => `add rule ip ${table} ${name} ${rule}`), ''].join('\n');
 }
 
-function turnsOf({ address, port, to, toPort, bridge }: PlacedShortcut): readonly string[] {
+function turnsOf({ address, port, to, toPort, bridge, except }: PlacedShortcut): readonly string[] {
   const match = [
     // A container cannot reach itself across the bridge.
     ...(bridge === null ? [] : [`iif ${bridge} ip saddr != ${to}`]),
+    ...(except === undefined ? [] : [`ip saddr != { ${except.join(', ')} }`]),
     // The kernel also asks about connections that it first sees midway. Those are the router's.
     `ip daddr ${address} tcp dport ${port} ${IS_SYN}`,
   ].join(' ');

@@ -77,12 +77,15 @@ export class ClientTls {
   }
 
   /** Starts a server-side handshake. The socket's first bytes must still be unread. */
-  wrap(socket: Duplex & { readonly localAddress?: string | undefined }): TLSSocket {
+  wrap(
+    socket: Duplex & { readonly localAddress?: string | undefined },
+    protocols: string[] = ALPN,
+  ): TLSSocket {
     const secure: TLSSocket = new TLSSocket(socket, {
       isServer: true,
       secureContext: this.#localOf(calledAddress(socket)) ?? this.#fallback,
       SNICallback: (name, done) => this.#choose(secure, name, (context) => done(null, context)),
-      ALPNProtocols: ALPN,
+      ALPNProtocols: protocols,
     });
     return secure;
   }

@@ -16,6 +16,8 @@ import { cut } from '../../../lib/splice.ts';
 import type { Wire } from '../io/wire.ts';
 import type { PeerId } from '../../../../src/ids.ts';
 import { BufferingConnection, isBuffered } from '../bodies/buffering-connection.ts';
+import type { LoginRule } from '../../../../src/network/routing/ports/fences.ts';
+import { copyLogin, TLS_OFFERS } from './copy-login.ts';
 
 /** TCP keepalive delay. An idle connection stays open as long as both ends are alive. */
 export const PROBE_AFTER_MS = 30_000;
@@ -26,6 +28,8 @@ const WRITER_RETRY_MS = 100;
 export interface PortOwner {
   /** Bytes that the dyno gets before the client's. */
   readonly preface?: Uint8Array;
+  /** The only users as which the client may log in. */
+  readonly logins?: LoginRule;
   /** The client could not be connected to a dyno. */
   onFailure(desc: string): void;
   onClose(): void;
@@ -183,7 +187,8 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
     const buffers = this.#owner.preface === undefined && isBuffered(this.#core, target);
     const server = buffers ? new BufferingConnection(this.#core, target, dyno) : dyno;
     this.#dyno = server;
-    if (this.#core.ports.get(this.#key)?.completesLogins) this.#joinRedis(target, server);
+    if (this.#owner.logins !== undefined || this.#core.ports.get(this.#key)?.completesLogins)
+      this.#joinDatabase(target, server);
     else {
       const rewrite = this.#writer === undefined ? undefined : joinReports(this.#client, server);
       this.#core.ports.splices.join(target.dyno, this.#client, server, this.#onGone, rewrite);
@@ -192,14 +197,18 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
     this.#cutIfReplaced();
   }
 
-  #joinRedis({ dyno }: RouteTarget, server: Duplex): void {
-    offerRedisTls(this.#core, this.#client, server, (client) => {
+  /** Reads the client's login: to complete one for Redis, or to judge that of a copy. */
+  #joinDatabase({ dyno }: RouteTarget, server: Duplex): void {
+    const { logins } = this.#owner;
+    const offerTls = logins === undefined ? offerRedisTls : TLS_OFFERS[logins.engine];
+    offerTls(this.#core, this.#client, server, (client) => {
       if (client === null) {
         this.destroy();
         return this.#end();
       }
       this.#client = client;
-      this.#core.ports.splices.join(dyno, client, server, this.#onGone, redisLogin(client));
+      const rewrite = logins === undefined ? redisLogin(client) : copyLogin(logins, client, server);
+      this.#core.ports.splices.join(dyno, client, server, this.#onGone, rewrite);
     });
   }
 

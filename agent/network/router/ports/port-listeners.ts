@@ -160,6 +160,11 @@ export class PortListeners {
   }
 
   #connect(key: PortKey, socket: Socket, complaints: PortComplaints): void {
+    const fence = this.#core.ports.fenceAt(key, plainAddress(socket.remoteAddress ?? ''));
+    if (fence === 'closed') {
+      complaints.add('Client is an isolated copy', key);
+      return cut(socket.on('error', () => {}));
+    }
     const isAdmitted = this.#core.ports.admits(key, socket.remoteAddress);
     if (!isAdmitted || this.#count >= this.#core.settings.portConnectionsMax) {
       complaints.add(isAdmitted ? TOO_MANY : 'Client is not in the group', key);
@@ -168,6 +173,7 @@ export class PortListeners {
     }
     this.#count += 1;
     const connection = new PortConnection(this.#core, key, socket, {
+      ...(fence !== 'open' && { logins: fence }),
       onFailure: (desc) => complaints.add(desc, key),
       onClose: () => {
         this.#count -= 1;

@@ -19,6 +19,7 @@ import type { Reservation } from '../requests/reservation.ts';
 import { PortSplices } from './port-splices.ts';
 import { isAmong, type Routes } from '../routes.ts';
 import { serviceRoute } from '../../../../src/network/routing/ports/open-services.ts';
+import type { LoginRule } from '../../../../src/network/routing/ports/fences.ts';
 
 /** Routing state for traffic that is not HTTP: the latest table and each dyno's connection count. */
 export class PortRoutes {
@@ -83,6 +84,14 @@ export class PortRoutes {
     return (
       groupAt?.[client] === route.group || open?.clients[client]?.neighbours.includes(route.app) === true
     );
+  }
+
+  /** Whether this client may connect to an internal port, or as which users. Only a copy's dynos have limits. */
+  fenceAt(key: PortKey, client: string): LoginRule | 'open' | 'closed' {
+    const fence = this.#routes.table?.fences?.[client];
+    if (fence === undefined || key.tag !== 'internal') return 'open';
+    if (Object.hasOwn(fence.addons, key.number)) return fence.addons[key.number] ?? 'open';
+    return fence.apps.some((app) => app === this.get(key)?.app) ? 'open' : 'closed';
   }
 
   /**

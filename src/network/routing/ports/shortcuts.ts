@@ -18,20 +18,23 @@ export type Shortcut = {
   readonly toPort: number;
   /** Whether new connections take it. A server that is about to stop keeps only those that it has. */
   readonly isOpen: boolean;
+  /** Clients that the router must judge: see fences.ts. */
+  readonly except?: readonly string[] | undefined;
 };
 
 /** Beyond this, the router relays. */
 export const SHORTCUTS_MAX = 100;
 
-type Routes = Pick<RouteTable, 'self' | 'internalHost' | 'ports' | 'sleepers'>;
+type Routes = Pick<RouteTable, 'self' | 'internalHost' | 'ports' | 'sleepers' | 'fences'>;
 
 /** Opens and cuts by the same rules as agent/network/router/ports/port-connection.ts. */
 export function planShortcuts(
-  { self, internalHost: address, ports, sleepers = [] }: Routes,
+  { self, internalHost: address, ports, sleepers = [], fences }: Routes,
   { apps }: Pick<View, 'apps'>,
   dynos: ReadonlyMap<unknown, Pick<DynoLife, 'dyno' | 'slot' | 'address' | 'state'>>,
 ): readonly Shortcut[] {
   if (address === null) return [];
+  const except = fences && { except: Object.keys(fences) };
   const shortcuts = Object.entries(ports).flatMap(([number, route]) => {
     const app = apps.get(route.app);
     if (route.type !== SERVER_TYPE || app === undefined || !isKithServer(app)) return [];
@@ -42,7 +45,7 @@ export function planShortcuts(
       if (slot.app !== route.app || slot.type !== route.type || place === null || state.tag === 'crashed')
         return [];
       const isOpen = route.up.length === 1 && route.up[0]?.dyno === dyno;
-      return [{ address, port: Number(number), to: place.host, toPort: place.port, isOpen }];
+      return [{ address, port: Number(number), to: place.host, toPort: place.port, isOpen, ...except }];
     });
   });
   return shortcuts.slice(0, SHORTCUTS_MAX);
