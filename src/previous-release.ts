@@ -28,8 +28,8 @@ export function hostOfPreviousRelease(members: readonly Member[]): string | unde
   return (found?.facts ?? found?.remembered)?.name;
 }
 
-/** The API of 0.24.0 names no format. It ignores `allow`, and opens the port to everyone. */
-export function ignoresPortLimits(cluster: { readonly format?: number }): boolean {
+/** The API of 0.24.0 names no format. It ignores `allow`, opens the port to everyone, and lacks `NEWER_STEPS`. */
+export function isPreviousApi(cluster: { readonly format?: number }): boolean {
   return cluster.format === undefined;
 }
 

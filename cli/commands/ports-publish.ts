@@ -9,7 +9,7 @@ import {
 } from '../../src/api/routing/published-port-text.ts';
 import { warnOfUnknownType } from '../lib/dynos/unknown-type.ts';
 import { EVERYONE } from '../../src/ledger/published-ports/published-types.ts';
-import { ignoresPortLimits } from '../../src/previous-release.ts';
+import { isPreviousApi } from '../../src/previous-release.ts';
 import { FINISH_HINT } from '../../src/upgraded.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 
@@ -44,7 +44,7 @@ export default defineCommand({
     const { protocol, first, count, inside } = spec;
     const app = await context.app();
     const path = `/kith${await context.appPath('/published-ports')}` as const;
-    if ((flags.allow ?? EVERYONE) !== EVERYONE && ignoresPortLimits(await api.get('/kith/cluster')))
+    if ((flags.allow ?? EVERYONE) !== EVERYONE && isPreviousApi(await api.get('/kith/cluster')))
       throw new CliError(`Cannot limit ${rangeText(spec)}: this host's Kith would open it to everyone`, {
         hint: FINISH_HINT,
       });

@@ -15,7 +15,7 @@ export async function checkSubjects(
   site: string | null,
 ): Promise<void> {
   const tooNew = unlisted.find((id) => NEWER_STEPS.includes(id));
-  if (tooNew !== undefined && site === null && (await context.api.get('/kith/cluster')).format === undefined)
+  if (tooNew !== undefined && site === null && isPreviousApi(await context.api.get('/kith/cluster')))
     throw new CliError(`This host's Kith does not know the step ${tooNew}`, { hint: FINISH_HINT });
   for (const id of unlisted.filter((each) => each.includes(':'))) {
     if (site !== null)

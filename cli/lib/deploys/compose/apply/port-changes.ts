@@ -12,7 +12,7 @@ import type { PublishedPlan } from '../plan/plan-types.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 import type { Marker } from './marker.ts';
 import { printWarnings } from '../../../print/print-warnings.ts';
-import { ignoresPortLimits } from '../../../../../src/previous-release.ts';
+import { isPreviousApi } from '../../../../../src/previous-release.ts';
 import { FINISH_HINT } from '../../../../../src/upgraded.ts';
 import { FORMAT_WITH_SAFE_DEFAULTS } from '../../../../../src/ledger/format.ts';
 
@@ -115,7 +115,7 @@ function mayPublish(
   cluster: ClusterResource,
   { port, allow, isNew }: Readonly<{ port: PublishedPlan; allow: string | undefined; isNew: boolean }>,
 ): boolean {
-  const waits = ignoresPortLimits(cluster) || (isNew && (cluster.format ?? 0) < FORMAT_WITH_SAFE_DEFAULTS);
+  const waits = isPreviousApi(cluster) || (isNew && (cluster.format ?? 0) < FORMAT_WITH_SAFE_DEFAULTS);
   if (!isLimit(allow) || !waits) return true;
   if (options.isRepeated !== true)
     context.screen.warn(
