@@ -5,7 +5,7 @@ import { STANDARD_PORTS, type WebPorts } from '../../src/ledger/web-ports/web-po
 import { closedWebPorts } from '../lib/network/web-ports.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { nearest } from '../lib/line/suggest.ts';
+import { nearest } from '../../src/lib/text/nearest.ts';
 import { LOG_HOURS_MAX } from '../../src/ledger/log-retention/retention-types.ts';
 import { keyValue } from '../../src/lib/text/overridden.ts';
 import { alwaysDeletesBackups, FORMER_SETTINGS_FIELD } from '../../src/previous-release.ts';

@@ -1,7 +1,8 @@
 import { changeContainer, parseSetting, SETTINGS, containerPath, granting } from '../lib/dynos/containers.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { isPrivilegePair, PRIVILEGE_SETTINGS, replaceable } from '../lib/dynos/privilege-settings.ts';
+import { isPrivilegePair, replaceable } from '../lib/dynos/privilege-settings.ts';
+import { PRIVILEGE_SETTINGS } from '../../src/api/dynos/privilege-settings.ts';
 import { warnOfUnknownType } from '../lib/dynos/unknown-type.ts';
 import { keyValue } from '../../src/lib/text/overridden.ts';
 

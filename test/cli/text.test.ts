@@ -8,7 +8,7 @@ import { Screen } from '../../cli/lib/print/screen.ts';
 import { CliError } from '../../cli/lib/line/cli-error.ts';
 import { paintLogLine } from '../../cli/lib/print/log-paint.ts';
 import { SseParser } from '../../cli/lib/api/sse.ts';
-import { nearest } from '../../cli/lib/line/suggest.ts';
+import { nearest } from '../../src/lib/text/nearest.ts';
 import { renderTable, widthOf } from '../../cli/lib/print/table.ts';
 import { formatMoment } from '../../cli/lib/print/time.ts';
 import { formatDuration, parseDuration } from '../../src/lib/text/duration.ts';

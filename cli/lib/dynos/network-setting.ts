@@ -2,23 +2,17 @@ import type { Privilege } from '../../../src/ledger/containers/privileges.ts';
 import type { Client } from '../api/client.ts';
 import { ApiError, UsageError } from '../line/cli-error.ts';
 
-/** Parses `host`, `APP` or `APP:TYPE`. */
-export async function parseNetwork(text: string, api: Client): Promise<Privilege> {
-  if (text === 'host') return { kind: 'host_network' };
-  const [, name, given] = /^([\w-]+)(?::([\w-]+))?$/.exec(text) ?? [];
-  if (name === undefined || text === 'none' || text === 'bridge') {
-    throw new UsageError(
-      `Expected host, APP or APP:TYPE for network, got "${text}"`,
-      'For no network at all, run `kith ps:set TYPE offline=true -a APP`',
-    );
-  }
+/** Looks up the app, and its only process type, whose network a privilege names. */
+export async function withAppId(api: Client, privilege: Privilege): Promise<Privilege> {
+  if (privilege.kind !== 'network_of') return privilege;
+  const { app: name, type: given } = privilege;
   const { id } = await api.get(`/apps/${name}`);
   const types = (await api.get(`/apps/${id}/formation`)).map(({ type }) => type);
-  const type = given ?? (types.length === 1 ? types[0] : undefined);
+  const type = given || (types.length === 1 ? types[0] : undefined);
   if (type !== undefined && (types.length === 0 || types.some((each) => each === type)))
     return { kind: 'network_of', app: id, type };
   throw new UsageError(
-    `Expected a process type of "${name}", such as ${name}:${types[0] ?? 'worker'}, got "${text}"`,
+    `Expected a process type of "${name}", such as ${name}:${types[0] ?? 'worker'}, got "${name}${given && `:${given}`}"`,
   );
 }
 
@@ -34,9 +28,4 @@ export async function withAppNames(api: Client, privileges: readonly Privilege[]
       return { ...each, app: app?.name ?? each.app };
     }),
   );
-}
-
-export function showNetwork(privilege: Privilege): string | null {
-  if (privilege.kind === 'network_of') return `${privilege.app}:${privilege.type}`;
-  return privilege.kind === 'host_network' ? 'host' : null;
 }

@@ -37,7 +37,7 @@ const files = z.record(z.string().max(1_024), file.nullable()).check(({ value, i
 });
 
 /** An absent field stays as it is, and null restores the default. `ContainerResource` describes the fields. */
-const change = z.object({
+export const containerChange = z.object({
   port: z.int().min(1).max(65_535).nullish(),
   loopback: z.boolean().nullish(),
   user: z
@@ -79,7 +79,7 @@ const change = z.object({
   files: files.optional(),
 });
 
-export type ContainerChange = z.infer<typeof change>;
+export type ContainerChange = z.infer<typeof containerChange>;
 
 /** How a process type runs its image. Settings may precede the app's first release, and only the timeouts affect slugs. */
 export const containerEndpoints = {
@@ -98,7 +98,7 @@ export const containerEndpoints = {
     title: 'Change the container settings of a process type',
     needs: 'deploy',
     isProtected: true,
-    body: change,
+    body: containerChange,
     result: json<ContainerResource>(),
   }),
   /** Responds with `ContainerFiles`. */

@@ -1,5 +1,6 @@
 import type { PublishedPortResource } from './published-port.ts';
 import { numbersText, rangeText } from '../../ledger/published-ports/port-range.ts';
+import { parsePortSpec } from '../../network/routing/published/port-spec.ts';
 import { EVERYONE, HOST_ITSELF } from '../../ledger/published-ports/published-types.ts';
 
 const DENIED_SHOWN_MAX = 3;
@@ -30,7 +31,18 @@ export function networksText(networks: readonly string[]): string {
 
 /** The command that publishes the port again as it is. */
 export function publishCommand(port: PublishedPortResource): string {
-  const { app, type, protocol, count, inside, proxy_protocol } = port;
-  const spec = `${numbersText(port.port, count)}${inside === null ? '' : `:${inside}`}/${protocol}`;
-  return `kith ports:publish ${type} ${spec}${proxy_protocol ? ' --proxy-protocol' : ''} -a ${app.name}`;
+  const { app, type, proxy_protocol } = port;
+  return `kith ports:publish ${type} ${portSpecText(port)}${proxy_protocol ? ' --proxy-protocol' : ''} -a ${app.name}`;
+}
+
+type PortNumbers = Pick<PublishedPortResource, 'protocol' | 'port' | 'count' | 'inside'>;
+
+/** As `ports:publish` takes it, such as `2222:22/tcp`. */
+export function portSpecText({ protocol, port, count, inside }: PortNumbers): string {
+  return `${numbersText(port, count)}${inside === null ? '' : `:${inside}`}/${protocol}`;
+}
+
+export function portNumbers(spec: string): PortNumbers {
+  const { first: port, ...rest } = parsePortSpec(spec);
+  return { port, ...rest };
 }

@@ -22,6 +22,8 @@ export type AppJson = {
   readonly stack: string | null;
   readonly jobs: readonly JobSpec[];
   readonly checks?: AppJsonChecks;
+  /** Not yet checked, because only a setup reads it. See `src/deploys/setups/kith-fields.ts`. */
+  readonly kith?: unknown;
   /** Why entries were left out. */
   readonly skipped?: readonly string[];
   /** Scripts that Heroku or Dokku would run. */
@@ -130,6 +132,7 @@ const shape = z.object({
   stack: z.string().max(200).nullish(),
   cron: z.preprocess((value) => (isDokkuCron(value) ? value : []), cronList).optional(),
   healthchecks: appJsonChecks.optional(),
+  kith: z.unknown().optional(),
 });
 
 export type AppJsonReading = {
@@ -227,12 +230,12 @@ function withMaps(json: unknown): unknown {
   );
 }
 
-/** Applies an environment's overrides. `env` and `formation` are merged by key, and other fields are replaced. */
+/** Applies an environment's overrides. `env`, `formation` and `kith` are merged by key, and other fields are replaced. */
 function withEnvironment(json: unknown, environment: string | null): unknown {
   const all = asObject(json);
   const own = environment === null ? null : asObject(asObject(all?.['environments'])?.[environment]);
   if (all === null || own === null) return json;
-  const merged = ['env', 'formation'].flatMap((field) => {
+  const merged = ['env', 'formation', 'kith'].flatMap((field) => {
     const [common, special] = [asObject(all[field]), asObject(own[field])];
     return common === null || special === null ? [] : [[field, { ...common, ...special }] as const];
   });
@@ -258,6 +261,7 @@ function toAppJson({
   stack,
   cron,
   healthchecks,
+  kith,
 }: z.output<typeof shape>): AppJson {
   const postdeploy = scripts?.postdeploy ?? null;
   const idleScripts = IDLE_SCRIPTS.filter((name) => scripts?.[name] != null);
@@ -286,6 +290,7 @@ function toAppJson({
     stack: stack ?? null,
     jobs: cron ?? [],
     ...(healthchecks === undefined ? {} : { checks: healthchecks }),
+    ...(kith != null && { kith }),
   };
 }
 

@@ -53,7 +53,7 @@ export function unusedFields(app: App, appJson: AppJson, isImage: boolean): read
     .map(([type, { quantity, size }]) => `${type}=${quantity}${size === null ? '' : `:${size}`}`);
   return [
     unset.length > 0 && `env (${unset.join(', ')}): kith config:set KEY=VALUE -a ${app.name}`,
-    ...lackingAddons(app, addons).map(({ plan, as }) =>
+    ...lackingAddons([...app.attachments.values()], addons).map(({ plan, as }) =>
       as === null
         ? `addons: kith addons:create ${shellQuote(plan)} -a ${app.name}`
         : `addons: kith addons:create ${shellQuote(plan)} --as ${shellQuote(as)} -a ${app.name}`,
@@ -63,15 +63,18 @@ export function unusedFields(app: App, appJson: AppJson, isImage: boolean): read
       !isImage &&
       `buildpacks: kith buildpacks:add BUILDPACK -a ${app.name}`,
     scales.length > 0 && `formation: kith ps:scale ${scales.join(' ')} -a ${app.name}`,
+    appJson.kith !== undefined && `kith, with any login, domains and volumes: kith apps:setup -a ${app.name}`,
     setup.postdeploy !== null &&
       `postdeploy, which may erase data: ${postdeployByHand(app, setup.postdeploy)}`,
   ].filter((line) => line !== false);
 }
 
 /** An attachment fulfils the wish that names it, or else one unnamed wish for its service. */
-function lackingAddons(app: App, wishes: readonly AddonWish[]): readonly AddonWish[] {
+export function lackingAddons(
+  attached: readonly { readonly name: string; readonly plan: string }[],
+  wishes: readonly AddonWish[],
+): readonly AddonWish[] {
   const serviceOf = (plan: string): string => serviceForHeroku(plan.split(':')[0] ?? '');
-  const attached = [...app.attachments.values()];
   const spare = attached
     .filter(({ name }) => !wishes.some(({ as }) => as?.toUpperCase() === name))
     .map(({ plan }) => serviceOf(plan));

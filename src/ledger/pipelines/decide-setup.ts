@@ -14,7 +14,7 @@ import type { Layout } from '../apps/layout.ts';
  */
 export function createSetup(
   fold: Fold,
-  { app, setup, ...creation }: CommandOf<'setup.create'>,
+  { app, setup, layout: given, ...creation }: CommandOf<'setup.create'>,
   by: CommandContext,
 ): readonly OpDraft[] {
   // A retried request.
@@ -22,7 +22,7 @@ export function createSetup(
   const { review } = setup;
   if (review !== null) mustPipeline(fold, review.pipeline);
   const coupling = review === null ? [] : [{ pipeline: review.pipeline, stage: 'review' } as const];
-  const layout = review === null ? null : reviewLayout(fold, review.pipeline);
+  const layout = review === null ? (given ?? null) : reviewLayout(fold, review.pipeline);
   return [
     ...createApp(fold, { ...creation, type: 'app.create', app }, { ...by, request: null }),
     // A peer may start the setup as soon as it has that op, so the layout comes before it.

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { SetupId } from '../../ids.ts';
+import { SCOPES } from '../../rights.ts';
 import {
   UUID,
   app,
@@ -14,7 +15,7 @@ import {
   user,
   type BodySchemas,
 } from '../body-fields.ts';
-import type { SetupBody } from './setup-types.ts';
+import { CONSENT_KINDS, type SetupBody } from './setup-types.ts';
 
 const setup = matching<SetupId>(UUID);
 
@@ -33,6 +34,9 @@ export const setupBodies: BodySchemas<SetupBody> = {
     env: z.record(configKey, bytes),
     buildpacks: z.array(text(2_000)).max(100).nullable(),
     review: z.object({ pipeline, branch: text(500), prNumber: count.nullable() }).nullable(),
+    rights: z
+      .object({ scopes: z.array(z.enum(SCOPES)), allow: z.array(z.enum(CONSENT_KINDS)) })
+      .exactOptional(),
     user,
   }),
   'setup.settle': z.object({

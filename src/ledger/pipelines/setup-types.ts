@@ -1,6 +1,12 @@
 import type { AppId, BlobId, SetupId } from '../../ids.ts';
+import type { Scope } from '../../rights.ts';
+import type { Layout } from '../apps/layout.ts';
 import type { Sealed, UserEmail } from '../values.ts';
 import type { ReviewOf } from './pipeline-types.ts';
+
+/** What a file may ask for only with the user's consent. The first four are also Compose's. */
+export const CONSENT_KINDS = ['ports', 'folders', 'network', 'privileges', 'apps', 'backups'] as const;
+export type ConsentKind = (typeof CONSENT_KINDS)[number];
 
 /** The inputs of an app setup. */
 export type SetupWish = {
@@ -13,6 +19,8 @@ export type SetupWish = {
   /** Overrides the buildpacks in app.json, unless null. */
   readonly buildpacks: readonly string[] | null;
   readonly review: ReviewOf | null;
+  /** The scopes of the requester's token, and what they agreed to. Absent for review apps, and before format 24. */
+  readonly rights?: { readonly scopes: readonly Scope[]; readonly allow: readonly ConsentKind[] };
 };
 
 /** The outcome of an app setup. */
@@ -41,6 +49,8 @@ export type SetupCommand =
       readonly fallbackName: string;
       readonly stack?: string;
       readonly namesStack?: true;
+      /** Where app.json and the app are in the archive. A review app has its pipeline's. */
+      readonly layout?: Layout;
       readonly setup: SetupWish;
     }
   /** Records the outcome, unless there already is one. A failure destroys the app. */

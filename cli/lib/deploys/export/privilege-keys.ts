@@ -1,7 +1,7 @@
 import type { ContainerResource } from '../../../../src/api/dynos/container.ts';
 import { blocksSetuid } from '../../../../src/ledger/containers/privilege-rules.ts';
 import { privilegesOf, type PrivilegeOf } from '../../../../src/ledger/containers/privileges.ts';
-import { mountText } from '../../dynos/privilege-settings.ts';
+import { mountText } from '../../../../src/api/dynos/privilege-settings.ts';
 import { literal } from './compose-text.ts';
 
 type Settings = Partial<ContainerResource>;

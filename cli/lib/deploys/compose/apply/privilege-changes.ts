@@ -7,7 +7,7 @@ import { privilegesOf, type Privilege } from '../../../../../src/ledger/containe
 import type { Client } from '../../../api/client.ts';
 import { orAbsent } from '../../../api/or-absent.ts';
 import { withAppNames } from '../../../dynos/network-setting.ts';
-import { showPrivilege } from '../../../dynos/privilege-settings.ts';
+import { showPrivilege } from '../../../../../src/api/dynos/privilege-settings.ts';
 import { mustKeepFolders } from './folder-consent.ts';
 import { fingerprint } from '../../../../../src/lib/settings/compose-marker.ts';
 import type { Wish } from '../plan/plan-types.ts';

@@ -1,4 +1,4 @@
-import { nearest } from '../../../line/suggest.ts';
+import { nearest } from '../../../../../src/lib/text/nearest.ts';
 import type { Field } from '../file/field.ts';
 
 const KITH_KEYS = [

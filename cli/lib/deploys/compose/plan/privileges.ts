@@ -8,7 +8,7 @@ import { flawOf } from '../../../../../src/ledger/containers/privilege-rules.ts'
 import { isSystemPath } from '../../../../../src/ledger/containers/system-paths.ts';
 import { GPU_CAPABILITIES, type Privilege } from '../../../../../src/ledger/containers/privileges.ts';
 import { UsageError } from '../../../line/cli-error.ts';
-import { parseSecurityOption, showPrivilege } from '../../../dynos/privilege-settings.ts';
+import { parseSecurityOption, showPrivilege } from '../../../../../src/api/dynos/privilege-settings.ts';
 import { Field } from '../file/field.ts';
 import type { Planning, ServicePlan } from './plan-types.ts';
 
