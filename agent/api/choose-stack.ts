@@ -1,3 +1,4 @@
+import { ENGINES, serverKind } from '../../src/lib/databases/engines.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { runningStack } from '../../src/api/app.ts';
@@ -44,18 +45,24 @@ export function mustFitStack(
     (service !== undefined || isExtraServer(api.localPeer.view(), app.id)) &&
     name !== runningStack(app)
   ) {
-    const canUpgrade = service?.id === 'kith-postgresql' && chosen === NEWEST_STACK;
-    if (!canUpgrade || !upgradesDatabase) {
+    const upgrade = chosen === NEWEST_STACK ? upgradeCommand(service?.id ?? null, app.name) : null;
+    if (upgrade === null || !upgradesDatabase) {
       throw refusal(
         'that stack has a different database version, which may not read the existing data',
-        canUpgrade
-          ? 'Run `kith pg:upgrade` instead'
-          : 'See "Server versions" in `kith help docs/data/addons.md`',
+        upgrade === null
+          ? 'See "Server versions" in `kith help docs/data/addons.md`'
+          : `Run \`${upgrade}\` instead`,
       );
     }
   }
   const obstacle = chosen === undefined ? null : stackObstacle(api.localPeer, app.name, chosen);
   if (obstacle !== null) throw obstacle;
+}
+
+function upgradeCommand(provider: string | null, app: string): string | null {
+  if (provider === ENGINES.postgresql.provider) return 'kith pg:upgrade';
+  if (serverKind(provider)?.upgradesItself !== true) return null;
+  return `kith providers:run ${provider}${app === provider ? '' : ` --app ${app}`} --stack ${NEWEST_STACK.name}`;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { serverKind } from '../../src/lib/databases/engines.ts';
+import { replicates, serverKind } from '../../src/lib/databases/engines.ts';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { PROVIDER_VAR, serverVolume } from '../../src/lib/databases/servers.ts';
@@ -102,8 +102,9 @@ function openObserver(
   if (volume === null || volume.roles !== undefined) return null;
   const env = lifeEnvironment(life, view(), keys);
   const engine = serverKind(env[PROVIDER_VAR] ?? null)?.engine;
+  if (engine === undefined || !replicates(engine)) return null;
   // PostgreSQL's driver talks to a script that older servers lack.
-  if (engine === undefined || (engine === 'postgresql' && slot.command !== SERVER_COMMAND)) return null;
+  if (engine === 'postgresql' && slot.command !== SERVER_COMMAND) return null;
   const folder = join(dir.path, 'volumes', `${volume.id}.${volume.place.copy}`);
   const driver = DRIVERS[engine](
     {

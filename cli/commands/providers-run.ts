@@ -7,7 +7,7 @@ import { warnWithoutFollower } from '../lib/data/databases/warn-without-follower
 import { awaitStacks, isStackAwaited } from '../lib/deploys/host-runtimes.ts';
 
 export default defineCommand({
-  args: { provider: { is: 'required', summary: 'kith-postgresql or kith-redis' } },
+  args: { provider: { is: 'required', summary: 'kith-postgresql, kith-mysql or kith-redis' } },
   flags: {
     app: { short: 'a', value: 'APP', summary: 'name of the server app (default: the provider id)' },
     peer: {
@@ -18,12 +18,14 @@ export default defineCommand({
     size: { short: 's', value: 'SIZE', summary: 'dyno size' },
     stack: {
       value: 'STACK',
-      summary: 'stack for a new server, which determines its version (default: see `kith stack`)',
+      summary:
+        'stack for a new server or a MySQL upgrade, which determines its version (default: see `kith stack`)',
     },
+    rebuild: { kind: 'boolean', summary: "build the server again, which fetches MySQL's newest packages" },
     'no-follower': { kind: 'boolean', summary: 'do not give a new server a follower on a second host' },
   },
   details:
-    'Runs the database server as an app with a volume and an internal port that all dynos can reach. A new server gets a follower once there is a second suitable host. The provider then creates its add-ons as databases on that server. Run the command again to resume an interrupted setup, or to update the server after upgrading Kith.',
+    'Runs the database server as an app with a volume and an internal port that all dynos can reach. A new server gets a follower once there is a second suitable host. MySQL gets a live copy instead. The provider then creates its add-ons as databases on that server. Run the command again to resume an interrupted setup, or to update the server after upgrading Kith.',
   examples: [
     'kith providers:run kith-postgresql --peer attic --size Standard-2X',
     'kith providers:run kith-redis',
@@ -31,8 +33,15 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags } = context;
     const kind = mustServerKind(args.provider);
-    const { app: name = kind.provider, peer, size, stack } = flags;
-    const wish = { app: name, peer, size, stack, follower: !flags['no-follower'] };
+    const { app: name = kind.provider, peer, size, stack, rebuild } = flags;
+    const wish = {
+      app: name,
+      peer,
+      size,
+      stack,
+      ...(rebuild && { rebuild }),
+      follower: !flags['no-follower'],
+    };
     const app = new ServerApp(context, kind, wish);
     // The agent refuses a stack whose image it lacks.
     if (stack === NEWEST_STACK.name && (await isStackAwaited(api))) await awaitStacks(api, screen);

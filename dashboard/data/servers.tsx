@@ -1,4 +1,4 @@
-import { ENGINES } from '../../src/lib/databases/engines.ts';
+import { ENGINES, replicates } from '../../src/lib/databases/engines.ts';
 import type { VNode } from 'preact';
 import { describeServer } from '../../src/api/servers/describe-server.ts';
 import { serverKey } from '../../src/api/servers/engines.ts';
@@ -27,7 +27,7 @@ export function ServerCard({ status }: { readonly status: ServerStatus }): VNode
       {mayAdminister() && (
         <>
           {follower !== null && <Promote provider={provider} />}
-          {isUp && follower === null && status.only_host !== true && (
+          {isUp && follower === null && replicates(status.engine) && status.only_host !== true && (
             <AddFollower provider={provider} holder={primary.peer.id} />
           )}
           {isUp && follower !== null && (

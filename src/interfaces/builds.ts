@@ -29,6 +29,8 @@ export type BuildRequest = {
   readonly isFolder?: boolean;
   /** Passes the waiting builds, and needs little disk. For a database server, whose build only packs a few scripts. */
   readonly isUrgent?: boolean;
+  /** If the slug equals the current one, the build succeeds without a release. */
+  readonly onlyIfChanged?: boolean;
   /** The source is the app alone, even if the app has a folder in its repository. */
   readonly ignoresLayout?: boolean;
   /** Overrides the app's buildpacks for this build. */

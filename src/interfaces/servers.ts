@@ -1,4 +1,4 @@
-import type { ServerKind } from '../lib/databases/engines.ts';
+import type { DatabaseEngine, ServerKind } from '../lib/databases/engines.ts';
 import type { Readable } from 'node:stream';
 import type { Server } from '../api/servers/server-status.ts';
 import type { ScriptsVerdict } from '../data/databases/setup/judge-scripts.ts';
@@ -6,7 +6,6 @@ import type { ServerWish, SetupProgress, SetupStep } from '../data/databases/set
 import type { AppId, PeerId } from '../ids.ts';
 import type { Addon } from '../ledger/addons/addon-types.ts';
 import type { UserEmail } from '../ledger/values.ts';
-import type { Engine } from '../ledger/volumes/roles-types.ts';
 import type { OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
 import type { Arrival } from '../data/volumes/plan-arrival.ts';
 
@@ -42,5 +41,5 @@ export interface Servers {
   /** Sets up the server for such an add-on. @throws PlatformError `setup_failed` if retrying would not help */
   startFor(addon: Addon, signal: AbortSignal): Promise<void>;
   /** This agent's scripts, as a tar archive. */
-  source(engine: Engine): Promise<Readable>;
+  source(engine: DatabaseEngine): Promise<Readable>;
 }

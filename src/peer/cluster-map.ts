@@ -2,7 +2,7 @@
  * The dashboard's map. It predicts nothing itself: each wait comes from the part that decides it.
  * What has moved needs no record, because the last facts of a lost host still list what it ran.
  */
-import { ENGINES } from '../lib/databases/engines.ts';
+import { ENGINES, replicates } from '../lib/databases/engines.ts';
 import type { Claim, Unplaced, WantedSlot } from '../dynos/placement/types.ts';
 import { boundTo, wantedSlots } from '../dynos/placement/wanted.ts';
 import type { DynoFact, PeerFacts } from '../facts.ts';
@@ -178,6 +178,8 @@ function databaseItems(scene: Scene, server: WatchedServer): readonly MapItem[] 
   if (apps.length === 0 && !scene.seesCluster) return [];
   const writer = writerOf(volume);
   const item = { id: volume.id, kind: 'database', name: ENGINES[engine].title, apps } as const;
+  if (!replicates(engine) && (status.accepts_writes || isLost(scene, writer)))
+    return volumeItems(scene, server).map((each) => ({ ...each, ...item, id: each.id }));
   const from = lostFacts(scene).find(
     (facts) =>
       facts.peer !== writer &&

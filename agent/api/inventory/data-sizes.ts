@@ -1,3 +1,4 @@
+import { ENGINES } from '../../../src/lib/databases/engines.ts';
 import type { Logger } from 'pino';
 import type { Holding } from '../../../src/api/inventory/holdings.ts';
 import type { DataSizeResource } from '../../../src/api/inventory/inventory-types.ts';
@@ -71,7 +72,7 @@ export class DataSizes {
   async #measure({ id, type, addon, store }: Holding): Promise<number | null> {
     const { volumes, addons, log } = this.#parts;
     try {
-      if (addon !== null && type === 'postgresql')
+      if (addon !== null && type !== 'volume' && ENGINES[type].hasDumpBackups)
         return await addons.bytes(addon, AbortSignal.timeout(QUERY_MS));
       return store && (await volumes.status({ app: store.app.id, volume: store.volume.id })).bytes;
     } catch (err) {

@@ -1,3 +1,4 @@
+import { replicates } from '../../../src/lib/databases/engines.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { followerEndpoints } from '../../../src/api/endpoints/followers.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
@@ -19,6 +20,7 @@ import { extraServerOf } from '../../../src/data/databases/redis/extra-servers.t
 import { choiceRecord } from '../../../src/data/volumes/plan-returns.ts';
 import { mustNotBeCutOff } from './evidence.ts';
 import { untilProbed } from '../../lib/waiting/until-probed.ts';
+import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
 
 export const followerRoutes = [
   route(followerEndpoints.status, (request) => ok(mustServer(request).status)),
@@ -50,7 +52,8 @@ async function follow(
 ): Promise<Reply<ServerStatus>> {
   const { api, context } = request;
   const server = mustServer(request);
-  const { app, volume, engine, status } = server;
+  const { app, volume, status } = server;
+  const engine = mustReplicate(server, 'volumes:replicate');
   const peer = body.peer == null ? null : peerNamed(request, body.peer);
   // The follower of a server that is down may be the only copy left.
   if (!isOpen(status) && (body.enabled || status.follower !== null)) {
@@ -83,6 +86,7 @@ async function switchPrimary(
   { peer, force = false, ...consent }: BodyOf<typeof followerEndpoints.switch>,
 ): Promise<Reply<ServerStatus>> {
   const { api } = request;
+  mustReplicate(mustServer(request), 'volumes:move');
   if (peer != null) await untilProbed(api, peerNamed(request, peer));
   const { app, volume, status } = mustServer(request);
   // The host is chosen before the wait, so that a failover in the meantime is not reversed.
@@ -130,6 +134,17 @@ function mustSuit({ api: { localPeer } }: ApiRequest, server: WatchedServer, ask
   throw new PlatformError('conflict', `Cannot run "${server.app.name}" on another host, because ${why}`, {
     hint: 'Nothing was changed. See `kith peers`',
   });
+}
+
+function mustReplicate({ engine, app, volume }: WatchedServer, instead: string): Engine {
+  if (replicates(engine)) return engine;
+  throw new PlatformError(
+    'invalid_params',
+    `"${app.name}" has a live copy of its volume instead of a follower`,
+    {
+      hint: `Use \`kith ${instead} ${volume.name} --peer HOST -a ${app.name}\``,
+    },
+  );
 }
 
 function mustServer(request: ApiRequest, provider: string = request.param('provider')): WatchedServer {

@@ -89,7 +89,7 @@ async function setUp(
   const { steps = SETUP_STEPS, app: name = kind.provider, ...wish } = body;
   const app = findApp(request.view(), name);
   if (wish.stack !== undefined && wish.stack !== app?.stack)
-    mustFitStack(request, app ?? { name }, wish.stack, false);
+    mustFitStack(request, app ?? { name }, wish.stack, kind.upgradesItself);
   const progress = await request.api.servers.advance(
     kind,
     { ...wish, app: name },

@@ -1,3 +1,4 @@
+import { replicates } from '../../../src/lib/databases/engines.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { volumeEndpoints } from '../../../src/api/endpoints/volumes.ts';
 import { planWishes } from '../../../src/api/survival/plan-wishes.ts';
@@ -87,7 +88,7 @@ async function settings(
 function mustNotBeServer(request: ApiRequest, { app, volume }: OwnedVolume, isOn: boolean): void {
   const engine =
     volume.replication?.engine ?? serversOf(request).find((server) => server.volume.id === volume.id)?.engine;
-  if (engine === undefined) return;
+  if (engine === undefined || !replicates(engine)) return;
   throw new PlatformError(
     'conflict',
     `"${app.name}" is a database server, which uses a follower instead of a live copy`,

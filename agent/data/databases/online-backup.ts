@@ -1,4 +1,4 @@
-import { serverKind } from '../../../src/lib/databases/engines.ts';
+import { replicates, serverKind } from '../../../src/lib/databases/engines.ts';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -49,7 +49,7 @@ export async function onlineBackup(
   const volume = app && serverVolume(app);
   if (app === undefined || volume?.id !== ref.volume || volume.recovery !== undefined) return null;
   const engine = serverKind(serverVar(localPeer, app, PROVIDER_VAR))?.engine;
-  if (engine === undefined) return null;
+  if (engine === undefined || !replicates(engine)) return null;
   const primary = (): PrimaryDyno | null =>
     primaryDyno(localPeer.view().apps.get(app.id) ?? app, localPeer.peers());
   const serving = (dyno = primary()): string | null => (dyno !== null && isOpen(dyno) ? dyno.dyno : null);

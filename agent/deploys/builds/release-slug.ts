@@ -12,6 +12,7 @@ import { otherUrlLines, urlToOpen } from '../../../src/lib/names/app-urls.ts';
 import { releaseVolumeNotice } from './release-volumes.ts';
 import type { BuilderOptions } from './builder-options.ts';
 import { hostCount } from '../../../src/api/survival/live-copy.ts';
+import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
 
 export type ReleaseParts = Pick<
   BuilderOptions,
@@ -37,6 +38,15 @@ export async function releaseSlug(
   signal: AbortSignal,
   beforeRelease?: () => Promise<void>,
 ): Promise<ReleaseId> {
+  const before = parts.localPeer.view().apps.get(request.app);
+  const running =
+    before && 'onlyIfChanged' in request && request.onlyIfChanged === true
+      ? currentRelease(before)
+      : undefined;
+  if (running?.slug?.id === slug.id) {
+    print(`-----> Nothing has changed since ${running.label}`);
+    return running.id;
+  }
   print('-----> Launching...');
   const reminder = setInterval(() => print('       Still copying to other peers...'), REMIND_MS);
   const turns = new Semaphore(BLOBS_AT_ONCE);

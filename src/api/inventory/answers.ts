@@ -1,4 +1,5 @@
 /* The three questions about any data. Each judges every copy, and answers with the best one. */
+import { ENGINES } from '../../lib/databases/engines.ts';
 import type { BackupTarget, Medium } from '../../ledger/backups/backup-types.ts';
 import { isSaved } from '../../ledger/backups/copies.ts';
 import { backupTargetText } from '../../ledger/backups/describe-backup.ts';
@@ -67,7 +68,8 @@ export function afterDeadHost(survey: Survey, holding: Held): SurvivalAnswer {
       return ['partly', 'which you would have to restore', kind !== 'history'];
     const wait = kind === 'live' ? ` after ${formatDuration(failoverWaitMs(survey.view, store))}` : '';
     const how = wouldFailOver(survey, store) ? `by itself${wait}` : 'at your command';
-    const loss = holding.type === 'postgresql' ? '' : ', may lack the last writes';
+    const loss =
+      holding.type !== 'volume' && ENGINES[holding.type].losesNoWrites ? '' : ', may lack the last writes';
     return ['yes', `takes over ${how}${loss}`];
   });
 }

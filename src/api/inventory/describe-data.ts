@@ -32,6 +32,7 @@ export const DATA_NOUNS: Readonly<Record<DataResource['type'], string>> = {
   volume: 'volume',
   postgresql: 'database',
   redis: 'Redis',
+  mysql: 'MySQL database',
   folder: 'host folder',
   dyno: 'data in',
 };

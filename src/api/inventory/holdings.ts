@@ -1,4 +1,4 @@
-import { ALL_ENGINES, ENGINES } from '../../lib/databases/engines.ts';
+import { ALL_ENGINES, ENGINES, type DatabaseEngine } from '../../lib/databases/engines.ts';
 import { addonsOn } from '../../data/databases/redis/extra-servers.ts';
 import type { Addon } from '../../ledger/addons/addon-types.ts';
 import { liveAddons } from '../../ledger/addons/attachments.ts';
@@ -8,7 +8,6 @@ import type { RecordedCopy } from '../../ledger/backups/copy-types.ts';
 import { findBackupSite } from '../../ledger/backups/backup-sites.ts';
 import { folderBackups } from '../../ledger/backups/folder-backups.ts';
 import { missingMounts } from '../../ledger/folders/forgotten-mounts.ts';
-import type { Engine } from '../../ledger/volumes/roles-types.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { ownedVolumes } from '../data/volume.ts';
 import type { Scene } from '../survival/app-losses.ts';
@@ -20,7 +19,7 @@ export type HeldCopy = Exclude<RecordedCopy, { kind: 'trash' }>;
 /** A volume or a database. */
 export type Holding = {
   readonly id: string;
-  readonly type: 'volume' | Engine;
+  readonly type: 'volume' | DatabaseEngine;
   readonly name: string;
   readonly app: App;
   readonly addon: Addon | null;

@@ -1,4 +1,4 @@
-import type { Engine } from '../../ledger/volumes/roles-types.ts';
+import type { DatabaseEngine } from '../../lib/databases/engines.ts';
 import type { AppRef } from '../app.ts';
 import type { PeerRef } from '../peer-names.ts';
 
@@ -16,7 +16,7 @@ export type DataResource = {
   /** The id of the volume or add-on. For a folder, `APP_ID/NAME`. For data in a dyno, `APP_ID/DYNO/PATH`. */
   readonly id: string;
   /** `dyno` is data outside a volume. Its name is its path. */
-  readonly type: 'volume' | Engine | 'folder' | 'dyno';
+  readonly type: 'volume' | DatabaseEngine | 'folder' | 'dyno';
   readonly name: string;
   /** Its id and name are empty for a host folder that no app mounts. */
   readonly app: AppRef;

@@ -1,6 +1,8 @@
 import { planSwitch } from './plan-switch.ts';
 import type { CopyStatus, FollowerStatus, ServerStatus } from './status-types.ts';
 import { formatSize } from '../../lib/text/format-size.ts';
+import { describeLiveCopy } from '../survival/describe-live-copy.ts';
+import { formatDuration } from '../../lib/text/duration.ts';
 
 const STATES: Readonly<Record<CopyStatus['state'], string>> = {
   unknown: 'not ready',
@@ -12,23 +14,27 @@ const STATES: Readonly<Record<CopyStatus['state'], string>> = {
   stopped: 'not running',
   unreachable: 'not reachable',
 };
+const LOSES = 'and loses the last seconds of writes';
 
 /** @param promotion how the user makes the follower take over */
 export function describeServer(
   status: ServerStatus,
   promotion: string,
 ): Readonly<Record<string, string | undefined>> {
-  const { primary, follower, former, witness, reason } = status;
+  const { primary, follower, former, witness, reason, live_copy: copy } = status;
+  const wait = formatDuration((copy?.failover_wait_seconds ?? 0) * 1_000);
   const failover = {
-    automatic: 'automatic',
-    manual: `${promotion}. ${reason}`,
+    automatic: copy ? `automatic after ${wait}, ${LOSES}` : 'automatic',
+    manual: `${copy ? `by \`kith volumes:recover data -a ${status.app.name}\`, ${LOSES}` : promotion}. ${reason}`,
     no: status.only_host === true ? 'not possible with one host' : `not possible. ${reason}`,
   };
   return {
     Status: status.accepts_writes ? 'accepts writes' : `down. ${status.why_down}`,
     Home: status.home?.name,
     Primary: describeCopy(primary, STATES[primary.state]),
-    Follower: follower === null ? 'none' : describeFollower(follower),
+    ...(copy === undefined
+      ? { Follower: follower === null ? 'none' : describeFollower(follower) }
+      : { 'Live copy': copy === null ? 'none' : describeLiveCopy(copy) }),
     'Former follower': former && `${former.peer.name} (kept until the new one is complete)`,
     Witness: witness === null ? undefined : `${witness.peer.name}${witness.alive ? '' : ' (not reachable)'}`,
     Failover: status.accepts_writes ? failover[status.survives] : undefined,

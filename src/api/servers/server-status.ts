@@ -1,10 +1,10 @@
+import { replicates, type DatabaseEngine } from '../../lib/databases/engines.ts';
 import { whyNoFollower } from '../../data/databases/follower-hosts.ts';
 import type { DynoFact } from '../../facts.ts';
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { View } from '../../ledger/view.ts';
-import type { Engine } from '../../ledger/volumes/roles-types.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import { diskTrouble } from '../../lib/limits/disk-need.ts';
@@ -15,9 +15,11 @@ import { takesOrders, isMarkedExtra } from '../../lib/databases/servers.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import { homeOf } from '../../ledger/volumes/home-of.ts';
-import { hostCount } from '../survival/live-copy.ts';
+import { hostCount, liveCopyOf } from '../survival/live-copy.ts';
+import type { LiveCopyResource } from '../survival/live-copy-types.ts';
+import { describeLiveCopy } from '../survival/describe-live-copy.ts';
 
-export type Server = { readonly engine: Engine; readonly app: App; readonly volume: Volume };
+export type Server = { readonly engine: DatabaseEngine; readonly app: App; readonly volume: Volume };
 
 type Hosts = Pick<ServerStatus, 'primary' | 'follower' | 'witness'>;
 type Survival = Pick<ServerStatus, 'survives' | 'reason'>;
@@ -49,6 +51,8 @@ export function serverStatus(view: View, peers: readonly PeerStatus[], server: S
     : null;
   const follows = replication?.isOn === true;
   const obstacle = hosts.follower === null && follows ? whyNoFollower(view, peers, app, volume) : null;
+  const copy = replicates(engine) ? undefined : liveCopyOf(view, peers, server);
+  const survives = copy === undefined ? survival(hosts, obstacle) : survivalByCopy(copy);
   return {
     app: { id: app.id, name: app.name },
     engine,
@@ -57,13 +61,14 @@ export function serverStatus(view: View, peers: readonly PeerStatus[], server: S
     ...(rejects && { rejects_writes: true }),
     why_down: isOpen ? whyRejects : whyDown(server, hosts),
     follows,
-    needs_update: !takesOrders(currentSlug(app)),
+    needs_update: replicates(engine) && !takesOrders(currentSlug(app)),
     epoch: roles?.epoch ?? null,
     cause: roles?.cause ?? null,
     home: peerRef(view, homeOf(view, volume)),
     ...hosts,
+    ...(copy !== undefined && { live_copy: copy }),
     ...(roles?.former && { former: hostAt(view, peers, roles.former.peer) }),
-    ...(isOpen ? survival(hosts, obstacle) : unprotected('The server is down')),
+    ...(isOpen ? survives : unprotected('The server is down')),
     obstacle,
     ...(hostCount(view) === 1 && { only_host: true }),
   };
@@ -120,6 +125,7 @@ function whyDown(server: Server, { primary, follower, witness }: Hosts): string 
   if (isScaledToZero(server)) return 'It is scaled to 0';
   if (primary.state === 'unreachable') {
     const lost = `Its host ${host} is not reachable`;
+    if (!replicates(server.engine)) return lost;
     if (follower === null) return `${lost}, and it has no follower`;
     const other = `the follower on "${follower.peer.name}"`;
     if (follower.state === 'unreachable') return `${lost}, and neither is ${other}`;
@@ -163,6 +169,15 @@ function survival({ follower, witness }: Hosts, obstacle: string | null): Surviv
   if (!witness.alive)
     return { survives: 'manual', reason: `The witness "${witness.peer.name}" is not reachable` };
   return { survives: 'automatic', reason: null };
+}
+
+function survivalByCopy(copy: LiveCopyResource | null): Survival {
+  if (copy === null) return unprotected('Its volume has no live copy');
+  if (copy.fails_over) return { survives: 'automatic', reason: null };
+  if (copy.state !== 'current' && copy.state !== 'stale')
+    return unprotected(`Its live copy is ${describeLiveCopy(copy)}`);
+  const why = copy.why_no_failover === null ? '' : `, because ${copy.why_no_failover}`;
+  return { survives: 'manual', reason: `Its live copy does not take over by itself${why}` };
 }
 
 function unprotected(reason: string): Survival {

@@ -1,6 +1,8 @@
-import type { Engine, Roles } from '../../ledger/volumes/roles-types.ts';
+import type { DatabaseEngine } from '../../lib/databases/engines.ts';
+import type { Roles } from '../../ledger/volumes/roles-types.ts';
 import type { Doubt, ReplicaFact } from '../../lib/reports/replica.ts';
 import type { PeerRef } from '../peer-names.ts';
+import type { LiveCopyResource } from '../survival/live-copy-types.ts';
 
 export type CopyStatus = {
   readonly peer: PeerRef;
@@ -22,7 +24,7 @@ export type FollowerStatus = CopyStatus & {
 /** A database server that Kith runs, as the responding peer sees it. */
 export type ServerStatus = {
   readonly app: { readonly id: string; readonly name: string };
-  readonly engine: Engine;
+  readonly engine: DatabaseEngine;
   /** It was started for one add-on, beside its provider's server. */
   readonly extra?: true;
   readonly accepts_writes: boolean;
@@ -40,6 +42,8 @@ export type ServerStatus = {
   readonly home: PeerRef;
   readonly primary: CopyStatus;
   readonly follower: FollowerStatus | null;
+  /** Only for an engine that has no followers. Null if its volume has no live copy. */
+  readonly live_copy?: LiveCopyResource | null;
   /** The host of the last complete follower, until the new one is complete. */
   readonly former?: { readonly peer: PeerRef; readonly alive: boolean };
   readonly witness: { readonly peer: PeerRef; readonly alive: boolean } | null;

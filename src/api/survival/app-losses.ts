@@ -1,3 +1,4 @@
+import { replicates } from '../../lib/databases/engines.ts';
 import type { PeerId, ProcessType } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -50,19 +51,19 @@ export function wantedTypes(app: App): readonly ProcessType[] {
 
 export function wouldFailOver({ view, peers, servers }: Scene, owned: OwnedVolume): boolean {
   const server = servers.find(({ volume }) => volume.id === owned.volume.id);
-  return server === undefined
+  return server === undefined || !replicates(server.engine)
     ? liveCopyOf(view, peers, owned)?.fails_over === true
     : server.status.survives === 'automatic';
 }
 
 export function appLossOf(
-  { view }: Scene,
+  { view, servers }: Scene,
   app: App,
   whyStops: string | null,
   isLost: (host: PeerId) => boolean,
 ): AppLoss {
-  const waits = wantedTypes(app)
-    .flatMap((type) => volumesOf(view, app, type))
+  const used = servers.filter(({ users }) => users.some(({ id }) => id === app.id));
+  const waits = [...wantedTypes(app).flatMap((type) => volumesOf(view, app, type)), ...used]
     .filter(({ volume }) => whyStops === null && failsOver(volume) && isLost(writerOf(volume)))
     .map((owned) => failoverWaitMs(view, owned) / 1_000);
   return {

@@ -86,6 +86,9 @@ function dynoBreaks(side: Side, app: App, type: ProcessType): Breaks {
 function databaseBreaks(scene: Scene, side: Side, server: OwnedVolume): Breaks {
   if (!side.has(writerOf(server.volume)))
     return [movesTo(scene, side, server) ? null : 'database across the uplink'];
+  const renewers = renewersOf(server);
+  if (renewers.length > 0 && !renewers.some((host) => side.has(host)))
+    return ["database's live copy and witness across the uplink"];
   const { isInSync = false, follower = null, witness = null } = server.volume.roles ?? {};
   if (!isInSync || follower === null || side.has(follower.peer)) return [];
   return [witness === null || side.has(witness) ? null : "database's follower and witness across the uplink"];

@@ -1,4 +1,4 @@
-import { PROVIDER_VAR, serverVolume } from '../../lib/databases/servers.ts';
+import { PROVIDER_VAR, serverVolume, markedKind } from '../../lib/databases/servers.ts';
 import { activeBackupSchedules } from '../../ledger/backups/backup-duties.ts';
 import type { BackupRun, BackupSchedule } from '../../ledger/backups/backup-types.ts';
 import { allSnapshots, fileOfSnapshot, repositoryOfFile } from '../../ledger/backups/snapshots.ts';
@@ -97,6 +97,11 @@ export function readsLedgerBack(
 
 export function isServerVolume({ app, volume }: AppVolume): boolean {
   return app.config.has(PROVIDER_VAR) && serverVolume(app)?.id === volume.id;
+}
+
+/** Whether it belongs to a server that writes its own archives. Other volumes are read at one instant. */
+export function packsItself(owned: AppVolume): boolean {
+  return isServerVolume(owned) && markedKind(owned.app) === null;
 }
 
 /** A note on each volume that has a restic schedule and is also packed with the cluster, if `changed` is one of the two. */

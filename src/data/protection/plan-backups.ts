@@ -80,7 +80,9 @@ export function* planBackups(
     if (usesOutside) places.push(...lendingSchedules(view, active));
   }
   if (hasBackups && choice === 'own' && !hasOwnBackup(view, subject)) return;
-  const wanted = places.map((place) => scheduleAt(sight, subject, place, !isOfServer(sight, owned)));
+  const wanted = places.map((place) =>
+    scheduleAt(sight, subject, place, subject.type === 'volume' && !isOfServer(sight, owned)),
+  );
   for (const schedule of wanted)
     if (!active.some((each) => settingsOf(each) === settingsOf(schedule)))
       yield change(sight, subject, schedule);

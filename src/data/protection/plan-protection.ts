@@ -2,11 +2,12 @@
  * Compares all data with the cluster's policy. The result is the commands that a user could have given: wishes for live
  * copies, and backup schedules. Their usual workers do the rest. Once the commands are written, the plan has no more.
  *
- * A database server gets its follower from its setup, so the policy adds only its backups.
+ * A server that replicates gets its follower from its setup, so the policy adds only its backups.
  */
+import { ENGINES, replicates } from '../../lib/databases/engines.ts';
 import { allVolumes } from '../backups/obstacles.ts';
 import { addonsOn } from '../databases/redis/extra-servers.ts';
-import { followCommand } from '../../lib/databases/servers.ts';
+import { followCommand, markedKind } from '../../lib/databases/servers.ts';
 import type { VolumeId } from '../../ids.ts';
 import { policyOf } from '../../ledger/protection/policy.ts';
 import { tiedVolumes } from '../../ledger/volumes/tied-volumes.ts';
@@ -29,11 +30,11 @@ function lastingVolumes({ view }: Sight): ReturnType<typeof allVolumes> {
 function* allBackups(sight: Sight, room: Room): Generator<Finding> {
   for (const owned of lastingVolumes(sight)) {
     const server = sight.servers.find(({ volume }) => volume.id === owned.volume.id);
-    if (server?.engine === 'postgresql') {
-      for (const { app, id, state } of addonsOn(sight.view, 'kith-postgresql', server.app.id))
+    if (server !== undefined && ENGINES[server.engine].hasDumpBackups) {
+      for (const { app, id, state } of addonsOn(sight.view, ENGINES[server.engine].provider, server.app.id))
         if (state === 'provisioned')
           yield* planBackups(sight, room, { type: 'database', app, addon: id }, owned);
-    } else if (server !== undefined || !isOfServer(sight, owned))
+    } else if (server !== undefined || !(isOfServer(sight, owned) || markedKind(owned.app) !== null))
       yield* planBackups(sight, room, subjectOfVolume(owned), owned);
   }
 }
@@ -48,7 +49,7 @@ function* allCopies(sight: Sight, room: Room): Generator<Finding> {
   }
   for (const server of policyOf(sight.view).hasCopies ? sight.servers : []) {
     const text = `has no follower. To add one, run \`${followCommand(server.engine, server.app)}\``;
-    if (server.volume.replication?.isOn !== true)
+    if (replicates(server.engine) && server.volume.replication?.isOn !== true)
       yield { tag: 'opt-out', subject: subjectOfVolume(server), text };
   }
 }

@@ -3,6 +3,7 @@
  * with its current copy, which needs no room and no long transfer. To reach an emptier host, it moves volumes there. Such
  * a move hands over only once the new files are verified, and the live copy stays until it has a successor.
  */
+import { replicates } from '../../lib/databases/engines.ts';
 import { whyNotOn } from '../databases/follower-hosts.ts';
 import type { PeerId } from '../../ids.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
@@ -179,6 +180,7 @@ function plannedSwitch(scene: Scene, move: Move): PlannedSwitch {
   };
 }
 
+/** A server without a follower moves like any volume. */
 function serverOf({ servers }: Scene, { volume }: OwnedVolume): WatchedServer | undefined {
-  return servers.find((server) => server.volume.id === volume.id);
+  return servers.find((server) => server.volume.id === volume.id && replicates(server.engine));
 }

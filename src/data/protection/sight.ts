@@ -1,3 +1,4 @@
+import { replicates, type DatabaseEngine } from '../../lib/databases/engines.ts';
 import type { DynoFact, PeerFacts } from '../../facts.ts';
 import type { AppId, PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
@@ -6,12 +7,11 @@ import type { StoredBackup } from '../../ledger/backups/stored-backups.ts';
 import type { CommandOf } from '../../ledger/command.ts';
 import type { Sealed } from '../../ledger/values.ts';
 import type { View } from '../../ledger/view.ts';
-import type { Engine } from '../../ledger/volumes/roles-types.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { tiedUsers } from '../live-copies/mirror-hosts.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
-import { isServerVolume } from '../backups/restic-rules.ts';
+import { packsItself } from '../backups/restic-rules.ts';
 import { takesOrders } from '../../lib/databases/servers.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 
@@ -19,7 +19,7 @@ import { currentSlug } from '../../ledger/releases/current-release.ts';
 export type Sight = {
   readonly view: View;
   readonly peers: readonly PeerStatus[];
-  readonly servers: readonly (OwnedVolume & { readonly engine: Engine })[];
+  readonly servers: readonly (OwnedVolume & { readonly engine: DatabaseEngine })[];
   /** Wall ms. */
   readonly now: number;
   /** How long a new dyno is left alone. Null plans as if all waits were over, for a preview. */
@@ -68,12 +68,12 @@ export function isNew({ now, settleMs }: Sight, { volume }: OwnedVolume): boolea
   return settleMs !== null && Math.abs(now - volume.createdAt) < UNUSED_MS;
 }
 
-/** Also true while the server is being set up, before its provider knows it. */
+/** Whether a follower protects it instead of a live copy. Also true while the server is being set up. */
 export function isOfServer({ servers }: Sight, owned: OwnedVolume): boolean {
   return (
     owned.volume.replication !== undefined ||
-    isServerVolume(owned) ||
+    packsItself(owned) ||
     takesOrders(currentSlug(owned.app)) ||
-    servers.some(({ volume }) => volume.id === owned.volume.id)
+    servers.some(({ engine, volume }) => volume.id === owned.volume.id && replicates(engine))
   );
 }

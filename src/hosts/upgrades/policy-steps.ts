@@ -1,3 +1,4 @@
+import { ENGINES } from '../../lib/databases/engines.ts';
 import { allVolumes, volumesOfSchedule } from '../../data/backups/obstacles.ts';
 import { failoverChoice } from '../../ledger/protection/opt-outs.ts';
 import { POLICY_OFF, policyOf } from '../../ledger/protection/policy.ts';
@@ -99,7 +100,7 @@ function lackingRoom(sight: StepSight): string | null {
     .filter(({ tag }) => tag === 'gap')
     .flatMap(({ subject }) =>
       subject.type === 'database'
-        ? servers.flatMap(({ engine, app }) => (engine === 'postgresql' ? app : []))
+        ? servers.flatMap(({ engine, app }) => (ENGINES[engine].hasDumpBackups ? app : []))
         : (view.apps.get(subject.app) ?? []),
     );
   return naming('Backs up only once a host has room', apps);
@@ -120,7 +121,7 @@ function effectsOf(sight: StepSight): readonly (string | null)[] {
   const hasDatabases = schedules.some(({ subject }) => subject.type === 'database');
   const saved = [
     ...schedules.flatMap((schedule) => volumesOfSchedule(view, schedule)),
-    ...sight.servers.filter(({ engine }) => hasDatabases && engine === 'postgresql'),
+    ...sight.servers.filter(({ engine }) => hasDatabases && ENGINES[engine].hasDumpBackups),
   ];
   return [
     naming(

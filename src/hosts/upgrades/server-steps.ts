@@ -1,4 +1,4 @@
-import { ALL_ENGINES } from '../../lib/databases/engines.ts';
+import { ENGINES, replicates } from '../../lib/databases/engines.ts';
 import { isScaledToZero } from '../../api/servers/server-status.ts';
 import type { WatchedServer } from '../../api/servers/watched-servers.ts';
 import { whyNoFollower, whyNoHost } from '../../data/databases/follower-hosts.ts';
@@ -100,6 +100,7 @@ function otherScripts(server: StepServer, sight: StepSight): Difference {
 
 function findFollower(server: StepServer, sight: StepSight, given: Given): Difference | null {
   const { app, volume } = server;
+  if (!replicates(server.engine)) return null;
   if (volume.replication !== undefined) return unfinished(waitForFollower(server, sight), given);
   const model =
     sight.servers.find(({ engine, status }) => engine === server.engine && !status.extra)?.app ?? app;
@@ -181,7 +182,7 @@ export function stackObstacle(
     ({ facts }) => facts === null || (facts.arch === slug.arch && runsStack(facts, slug.stack)),
   );
   if (!isOwnStack(slug.stack) || buildsAnywhere) return null;
-  const provider = ALL_ENGINES.find((kind) => kind.engine === engine)?.provider;
+  const { provider } = ENGINES[engine];
   return {
     state: 'manual',
     note: `Only some hosts can build for its stack ${slug.stack}`,

@@ -1,3 +1,4 @@
+import { serverKind } from '../../lib/databases/engines.ts';
 import { PlatformError } from '../../errors.ts';
 import type { AppId } from '../../ids.ts';
 import type { AppState } from '../apps/app-state.ts';
@@ -22,6 +23,7 @@ import {
   mustFreeName,
   mustLiveAddon,
 } from './must-addon.ts';
+import { mustHaveFormat } from '../../upgraded.ts';
 
 const ADDONS_MAX = 100;
 
@@ -35,6 +37,7 @@ export function createAddon(
   const { addon, name, service, plan, prefix, options, attachment, willSet, confirm, from } = command;
   // A retried request.
   if (state.addons.has(addon)) return [];
+  mustHaveFormat(fold.view, serverKind(service)?.format ?? 0, `create a ${service} add-on`);
   mustFreeName(fold, name);
   mustAttachmentName(attachment.name);
   mustBeFree(app, attachment.name);

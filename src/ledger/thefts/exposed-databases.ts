@@ -1,4 +1,4 @@
-import { serverKind } from '../../lib/databases/engines.ts';
+import { ALL_ENGINES, serverKind } from '../../lib/databases/engines.ts';
 import {
   ADDON_VAR,
   isKithServer,
@@ -22,7 +22,13 @@ import { writerOf } from '../volumes/holders.ts';
 import { recoverCommand } from '../volumes/recovery.ts';
 
 /** Kith replaces the first, and the others are not secret. */
-const OWN_VARS: readonly string[] = [PASSWORD_VAR, PROVIDER_VAR, POLICY_VAR, ADDON_VAR];
+const OWN_VARS: readonly string[] = [
+  PASSWORD_VAR,
+  PROVIDER_VAR,
+  POLICY_VAR,
+  ADDON_VAR,
+  ...ALL_ENGINES.flatMap((kind) => (kind.replicates ? [] : kind.markVar)),
+];
 const NO_OPTIONS_BYTES = HEAD_BYTES + '{}'.length;
 
 type Candidate = readonly [sealed: Sealed | null | undefined, name: string];

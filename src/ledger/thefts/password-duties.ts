@@ -4,7 +4,13 @@
  */
 import { ALL_ENGINES, serverKind, type ServerKind } from '../../lib/databases/engines.ts';
 import { fromValues } from '../../lib/collections/from-values.ts';
-import { isKithServer, PASSWORD_VAR, PROVIDER_VAR, serverVolume } from '../../lib/databases/servers.ts';
+import {
+  isKithServer,
+  PASSWORD_VAR,
+  PROVIDER_VAR,
+  serverVolume,
+  markedKind,
+} from '../../lib/databases/servers.ts';
 import type { Addon } from '../addons/addon-types.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
@@ -27,8 +33,10 @@ export type OwnServer = {
 export const ownServers = fromValues((app: App): readonly OwnServer[] => {
   if (app.destroyed || !isKithServer(app)) return [];
   const [provider, password] = [app.config.get(PROVIDER_VAR)?.value, app.config.get(PASSWORD_VAR)?.value];
-  // The view has no keys, but the providers' names differ in length.
-  const kind = ALL_ENGINES.find((each) => HEAD_BYTES + each.provider.length === provider?.length);
+  // The view has no keys, but the names of the unmarked providers differ in length.
+  const kind =
+    markedKind(app) ??
+    ALL_ENGINES.find((each) => each.replicates && HEAD_BYTES + each.provider.length === provider?.length);
   return provider && password && kind ? [{ app, kind, volume: serverVolume(app), provider, password }] : [];
 });
 

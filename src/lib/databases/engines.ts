@@ -25,12 +25,21 @@ export type ServerKind = {
   readonly package: string;
   /** Where the start script looks for the server on a host without Docker, as a glob. */
   readonly programs: string;
+  /** The stack lacks it, so its build fetches the packages that `services/ENGINE/packages` lists. */
+  readonly isFetched: boolean;
+  /** Whether its start script takes the data to a newer version. There is no way back. */
+  readonly upgradesItself: boolean;
+  /** Whether a server's copy has every acknowledged write. */
+  readonly losesNoWrites: boolean;
   /** The first format version whose agents know it. */
   readonly format: number;
 } & (
   | { readonly engine: Engine; readonly replicates: true }
-  /** Has no follower. Its volume gets a live copy, like any other. */
-  | { readonly engine: Exclude<DatabaseEngine, Engine>; readonly replicates: false }
+  /**
+   * Has no follower. Its volume gets a live copy and is backed up like any other. The provider's name is sealed, so the
+   * presence of `markVar` tells the view what the app is.
+   */
+  | { readonly engine: Exclude<DatabaseEngine, Engine>; readonly replicates: false; readonly markVar: string }
 );
 
 export const ENGINES = {
@@ -47,6 +56,9 @@ export const ENGINES = {
     hasDumpBackups: true,
     package: 'postgresql',
     programs: '/usr/{lib/postgresql/*/,pgsql-*/,local/pgsql/,local/,}bin/postgres',
+    isFetched: false,
+    upgradesItself: false,
+    losesNoWrites: true,
     format: 1,
     replicates: true,
   },
@@ -63,6 +75,9 @@ export const ENGINES = {
     hasDumpBackups: false,
     package: 'redis-server',
     programs: '/usr/{local/,}bin/{redis,valkey}-server',
+    isFetched: false,
+    upgradesItself: false,
+    losesNoWrites: false,
     format: 1,
     replicates: true,
   },
@@ -79,8 +94,12 @@ export const ENGINES = {
     hasDumpBackups: true,
     package: 'mariadb-server',
     programs: '/usr/{local/,}{sbin,bin,libexec}/mariadbd',
+    isFetched: true,
+    upgradesItself: true,
+    losesNoWrites: false,
     format: 24,
     replicates: false,
+    markVar: 'KITH_MYSQL',
   },
 } as const satisfies { readonly [Name in DatabaseEngine]: ServerKind & { readonly engine: Name } };
 

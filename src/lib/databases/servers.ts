@@ -1,11 +1,10 @@
-import { ENGINES, type DatabaseEngine } from './engines.ts';
+import { ALL_ENGINES, ENGINES, type DatabaseEngine, type ServerKind } from './engines.ts';
 import type { DynoFact } from '../../facts.ts';
 import type { AppId, PeerId, ProcessType } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { SlugRef } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
-import type { Engine } from '../../ledger/volumes/roles-types.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { INTERNAL_HOST } from '../names/internal-host.ts';
 import { dynosByApp } from '../reports/dynos-by-app.ts';
@@ -42,7 +41,18 @@ export function isMarkedExtra({ config }: App): boolean {
   return config.has(ADDON_VAR);
 }
 
-export function followCommand(engine: Engine, server?: App): string {
+/** The entry of a server that has a live copy instead of a follower. Null for all other apps. */
+export function markedKind({ config }: Pick<App, 'config'>): ServerKind | null {
+  if (!config.has(PROVIDER_VAR)) return null;
+  return ALL_ENGINES.find((kind) => !kind.replicates && config.get(kind.markVar)?.value != null) ?? null;
+}
+
+/** The provider's name is sealed, so this is undefined for a server that could have a follower, but never had one. */
+export function knownEngine(app: App): DatabaseEngine | undefined {
+  return markedKind(app)?.engine ?? serverVolume(app)?.replication?.engine;
+}
+
+export function followCommand(engine: DatabaseEngine, server?: App): string {
   const flag = server !== undefined && isMarkedExtra(server) ? ` -a ${server.name}` : '';
   return `kith ${ENGINES[engine].topic}:follow${flag}`;
 }
@@ -65,7 +75,7 @@ export function serverVolume({ volumes }: Pick<App, 'volumes'>): Volume | null {
 /** The provider's name is sealed, so this also holds for PostgreSQL without a wish for a follower. */
 export function mayServeRedis(app: App, type: ProcessType): boolean {
   if (type !== SERVER_TYPE || !app.config.has(PROVIDER_VAR)) return false;
-  return serverVolume(app)?.replication?.engine !== 'postgresql';
+  return (knownEngine(app) ?? 'redis') === 'redis';
 }
 
 /** True for the dynos of all servers that Kith has set up. Any other app can have such a dyno too. */

@@ -472,7 +472,7 @@ const DATA: readonly Task[] = [
     typed: `database|postgresql|redis [${LIST}], get database`,
     synonyms: ['database db', 'postgresql postgres pg'],
     advice:
-      'To list databases, run `kith addons --all`. To add one, run `kith addons:create kith-postgresql -a APP`, or the same with kith-redis',
+      'To list databases, run `kith addons --all`. To add one, run `kith addons:create kith-postgresql -a APP`, or the same with kith-mysql or kith-redis',
     page: 'data/addons.md',
   },
   {
@@ -487,9 +487,14 @@ const DATA: readonly Task[] = [
     page: 'data/redis.md',
   },
   {
+    typed: `[addon] [${ADD}] mysql|mariadb [${ADD}|link], database ${ADD} mysql|mariadb`,
+    advice: 'To give an app a MySQL database, run `kith addons:create kith-mysql -a APP`',
+    page: 'data/addons.md#add-ons',
+  },
+  {
     typed: `[addon] [${ADD}] ${OTHER_SERVERS} [${ADD}|link], database ${ADD} ${OTHER_SERVERS}`,
     advice: AS_IMAGE,
-    page: 'data/addons.md#mysql-and-other-servers',
+    page: 'data/addons.md#other-servers',
   },
   {
     typed: 'postgresql|database connect|enter|shell|console|psql|expose, sql|psql',

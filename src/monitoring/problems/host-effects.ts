@@ -2,7 +2,7 @@
  * A silent host takes apps, databases and copies with it. The host's message names them, and their own alarms stay
  * quiet. An alarm is covered only if it depends on that host, so a laptop that is away for a week hides nothing else.
  */
-import { ENGINES } from '../../lib/databases/engines.ts';
+import { ENGINES, replicates } from '../../lib/databases/engines.ts';
 import { liveApps } from '../../api/app.ts';
 import { mayReturnUnaided, planSwitch } from '../../api/servers/plan-switch.ts';
 import { isAlive } from '../../api/survival/live-copy.ts';
@@ -116,11 +116,16 @@ function* onServers({ view, statuses, servers }: OwnSight, host: PeerId): Genera
     // Out of sync, the primary needs no other host, so its outage has another cause.
     const lacksVotes = isFollower && roles?.isInSync === true && !seesMajority(statuses);
     if (status.accepts_writes || !(isPrimary || lacksVotes)) continue;
-    const shouldEnd = isPrimary && roles?.isInSync === true && mayReturnUnaided(status);
+    const shouldEnd = replicates(engine)
+      ? isPrimary && roles?.isInSync === true && mayReturnUnaided(status)
+      : forecastOf(view, statuses, { app, volume })?.tag === 'time';
     const hasCopy = isPrimary && !shouldEnd && planSwitch(status, null).tag === 'force';
-    const note = shouldEnd ? `${title} is about to fail over${loss}` : `${title} accepts no writes`;
+    const note =
+      shouldEnd && roles !== undefined
+        ? `${title} is about to fail over${loss}`
+        : `${title} accepts no writes`;
     yield { event: 'database.down', about: app.id, apps, note, shouldEnd, hasCopy };
-    if (shouldEnd)
+    if (shouldEnd && roles !== undefined)
       yield { event: 'database.failover', about: promotionId({ ...roles, epoch: roles.epoch + 1 }) };
     yield { event: 'backup.failed', about: `history-${app.id}` };
     for (const each of liveApps(view).filter(({ id, name }) => id === app.id || apps.includes(name)))

@@ -12,7 +12,7 @@ import { outcomeOf } from '../../ledger/outcomes/outcome-of.ts';
 import { standingOf } from '../../ledger/outcomes/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import { valuesWhere } from '../../lib/collections/from-values.ts';
-import { isKithServer, isOpen, serverVolume } from '../../lib/databases/servers.ts';
+import { isKithServer, isOpen, knownEngine } from '../../lib/databases/servers.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import { dynoFacts } from '../facts/dyno-facts.ts';
@@ -98,7 +98,7 @@ function serversOf(view: View, appId: AppId): readonly App[] {
     const shared = kithServers(view.apps).filter(
       (server) =>
         !isExtraServer(view, server.id) &&
-        (serverVolume(server)?.replication?.engine ?? kind.engine) === kind.engine,
+        (knownEngine(server) ?? (kind.replicates ? kind.engine : null)) === kind.engine,
     );
     const named = shared.filter(({ name }) => name.includes(kind.engine));
     return named.length > 0 ? named : shared;

@@ -11,7 +11,7 @@ import { policyOf } from '../../ledger/protection/policy.ts';
 import { dueReleases } from '../../ledger/releases/release-status.ts';
 import { runningJob } from '../../ledger/restore-points/points.ts';
 import type { View } from '../../ledger/view.ts';
-import { isKithServer, serverVolume } from '../../lib/databases/servers.ts';
+import { isKithServer, knownEngine } from '../../lib/databases/servers.ts';
 
 /** The night's backups begin at the same hour, and come first. */
 const WINDOW_MS = 3 * 3_600_000;
@@ -74,7 +74,7 @@ function uses(user: App, app: App): boolean {
   if (user.id === app.id || user.shares.values().some(({ owner }) => owner === app.id)) return true;
   if (app.group !== null && user.group?.id === app.group.id) return true;
   if (!isKithServer(app)) return false;
-  const engine = serverVolume(app)?.replication?.engine;
+  const engine = knownEngine(app);
   const kinds = ALL_ENGINES.filter((kind) => kind.engine === (engine ?? kind.engine));
   return [...user.attachments.values(), ...user.addons.values()].some(({ plan }) =>
     kinds.some(({ provider }) => plan.startsWith(`${provider}:`)),

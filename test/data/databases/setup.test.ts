@@ -1,3 +1,4 @@
+import { ENGINES } from '../../../src/lib/databases/engines.ts';
 import { expect, test } from 'vitest';
 import { peerFacts } from '../../dynos/placement/builders.ts';
 import { chooseHost, hostNear, type ServerHost } from '../../../src/data/databases/setup/choose-host.ts';
@@ -9,7 +10,7 @@ import {
 } from '../../../src/data/databases/setup/setup-types.ts';
 import type { PeerId } from '../../../src/ids.ts';
 
-const KIND = { provider: 'kith-redis', engine: 'redis' } as const;
+const KIND = ENGINES.redis;
 const WISH = { app: 'db' };
 
 function server(fields: Partial<ServerAppState> = {}): ServerState {

@@ -97,7 +97,7 @@ test.each([
   ['rollout undo', 'deploys/releases.md#roll-back-a-release'],
   ['letsencrypt:enable', 'network/https.md#automatic-certificates'],
   ['docker run -p 80:80', 'network/ports.md#publish-a-port'],
-  ['mariadb', 'data/addons.md#mysql-and-other-servers'],
+  ['mongodb', 'data/addons.md#other-servers'],
   ['node', 'deploys/languages.md#nodejs'],
 ])('"%s" leads first to %s', (query, expected) => {
   expect(manual.find(query, 1).map(({ path, anchor }) => `${path}#${anchor}`)).toEqual([`docs/${expected}`]);

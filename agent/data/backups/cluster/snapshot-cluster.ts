@@ -11,7 +11,7 @@ import { copyFile, link } from 'node:fs/promises';
 import { join } from 'node:path';
 import { filesNamedIn, holdsRows, schedulesToFollow } from '../../../../src/data/backups/named-files.ts';
 import { type AppVolume, allVolumes, volumesOfSchedule } from '../../../../src/data/backups/obstacles.ts';
-import { isServerVolume, readsLedgerBack } from '../../../../src/data/backups/restic-rules.ts';
+import { packsItself, readsLedgerBack } from '../../../../src/data/backups/restic-rules.ts';
 import { explain } from '../../../../src/errors.ts';
 import type { BlobId, VolumeId } from '../../../../src/ids.ts';
 import type { VolumeRef } from '../../../../src/interfaces/volumes.ts';
@@ -97,14 +97,14 @@ export class ClusterSnapshots implements AsyncDisposable {
     }
     await watching.step('during');
     const packedAt = new Map<VolumeId, number>();
-    for (const owned of all.filter(isServerVolume))
+    for (const owned of all.filter(packsItself))
       await this.#orLeftOut(owned, async (ref) => {
         const streamed = await snapshotServer(parts, this.#schedule, this.#repository, owned, this.#job);
         if (streamed !== null) return this.#keep(streamed);
         this.packed.set(ref.volume, await packedVolume(parts, ref, undefined, this.#job.signal));
         packedAt.set(ref.volume, Date.now());
       });
-    await this.#readAll(all.filter((each) => holdsRows(each) && !isServerVolume(each)));
+    await this.#readAll(all.filter((each) => holdsRows(each) && !packsItself(each)));
     const at = Date.now();
     await watching.step('after');
     await this.#readAll(all.filter(isNamed));

@@ -1,5 +1,5 @@
 import { volumesOfSchedule } from '../../../../src/data/backups/obstacles.ts';
-import { isServerVolume } from '../../../../src/data/backups/restic-rules.ts';
+import { packsItself } from '../../../../src/data/backups/restic-rules.ts';
 import type { PeerId } from '../../../../src/ids.ts';
 import { activeBackupSchedules } from '../../../../src/ledger/backups/backup-duties.ts';
 import type { View } from '../../../../src/ledger/view.ts';
@@ -20,7 +20,7 @@ export async function missingRestic(view: View, self: PeerId, name: string): Pro
   const isUsed = schedules.some(({ repository }) => repository !== undefined);
   const hasVolume = schedules
     .flatMap((schedule) => volumesOfSchedule(view, schedule))
-    .some((owned) => writerOf(owned.volume) === self && !isServerVolume(owned));
+    .some((owned) => writerOf(owned.volume) === self && !packsItself(owned));
   if (!isUsed && !hasVolume) return null;
   const version = within(resticVersion(), ANSWER_MS, () => new Error('restic is slow'));
   if ((await version.catch(() => 'unknown')) !== null) return null;

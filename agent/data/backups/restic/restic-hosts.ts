@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { peerRef } from '../../../../src/api/peer-names.ts';
 import { volumesOfSchedule, type AppVolume } from '../../../../src/data/backups/obstacles.ts';
-import { isServerVolume } from '../../../../src/data/backups/restic-rules.ts';
+import { packsItself } from '../../../../src/data/backups/restic-rules.ts';
 import { isLastParent } from '../../../../src/data/backups/snapshot-parents.ts';
 import { explain } from '../../../../src/errors.ts';
 import type { PeerId } from '../../../../src/ids.ts';
@@ -65,7 +65,7 @@ export async function whyNoRestic(parts: BackupParts, schedule: BackupSchedule):
   const repository = repositoryOf(schedule);
   if (schedule.subject.type === 'database' || repository === null)
     return 'restic backs up only volumes and the cluster';
-  if (owned !== undefined && isServerVolume(owned))
+  if (owned !== undefined && packsItself(owned))
     return 'A database server writes its own archives while it runs';
   if (owned !== undefined && !isPeerAlive(parts, writerOf(owned.volume)))
     return `The host "${peerRef(view, writerOf(owned.volume)).name}" is not reachable`;

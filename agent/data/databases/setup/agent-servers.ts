@@ -1,4 +1,10 @@
-import { ALL_ENGINES, ENGINES, serverKind, type ServerKind } from '../../../../src/lib/databases/engines.ts';
+import {
+  ALL_ENGINES,
+  ENGINES,
+  serverKind,
+  type DatabaseEngine,
+  type ServerKind,
+} from '../../../../src/lib/databases/engines.ts';
 import type { Readable } from 'node:stream';
 import { scriptsVersion } from '../../../../outside/server-scripts.ts';
 import { findApp, mustFindApp } from '../../../../src/api/app.ts';
@@ -29,12 +35,10 @@ import { actorOf } from '../../../../src/ledger/access/permissions.ts';
 import type { Addon } from '../../../../src/ledger/addons/addon-types.ts';
 import type { App } from '../../../../src/ledger/apps/app-types.ts';
 import type { UserEmail } from '../../../../src/ledger/values.ts';
-import type { Engine } from '../../../../src/ledger/volumes/roles-types.ts';
-import { LedgerSite, type SiteParts } from './ledger-site.ts';
+import { LedgerSite, type SetupJob, type SiteParts } from './ledger-site.ts';
 import { packScripts } from './pack-scripts.ts';
 import { ScriptReader, type ReaderParts } from './script-reader.ts';
 import type { Server } from '../../../../src/api/servers/server-status.ts';
-import type { HostSurvey } from './survey-hosts.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
 import { awaitedStack } from '../../../../src/deploys/stack/host-runtimes.ts';
 import { firstBuild, scriptsObstacle } from '../../../../src/data/databases/setup/scripts-build.ts';
@@ -47,12 +51,13 @@ import { addonsOn } from '../../../../src/data/databases/redis/extra-servers.ts'
 import { DEFAULT_POLICY } from '../../../../src/data/databases/redis/plans.ts';
 import { nearApp } from '../../../../src/hosts/nearness/near-app.ts';
 import { areNear, placesOf } from '../../../../src/hosts/nearness/places.ts';
+import { carriesPrograms } from '../../../../src/data/databases/setup/fetched-programs.ts';
+import { mustHaveFormat } from '../../../../src/upgraded.ts';
 
 /** After this wait, the add-on's worker reports a setback. It tries again until the add-on is overdue. */
 const STACK_MS = 30 * 60_000;
 
-export type ServersParts = SiteParts &
-  ReaderParts & { readonly survey: HostSurvey; readonly versions: VersionSurvey };
+export type ServersParts = SiteParts & ReaderParts & { readonly versions: VersionSurvey };
 
 /** Keeps no state: the ledger shows how far a setup has come (`src/data/databases/setup/plan-setup.ts`). */
 export class AgentServers implements Servers {
@@ -71,6 +76,7 @@ export class AgentServers implements Servers {
     user: UserEmail,
     chosen?: PeerId,
   ): Promise<SetupProgress> {
+    mustHaveFormat(this.#parts.localPeer.view(), kind.format, `run a ${kind.title} server`);
     const host = chosen ?? (await this.#defaultHost(kind, wish, steps));
     const version = await scriptsVersion(kind.engine);
     return takeSteps(new LedgerSite(this.#parts, { kind, wish, user, version, host }), kind, wish, steps);
@@ -117,10 +123,12 @@ export class AgentServers implements Servers {
 
   async #versionObstacle(
     { app, volume }: OwnedVolume,
-    engine: Engine,
+    engine: DatabaseEngine,
     { facts, hasPrograms }: ServerHost,
   ): Promise<string | null> {
-    if (hasPrograms === false) return `lacks the package ${ENGINES[engine].package}`;
+    const kind = ENGINES[engine];
+    if (carriesPrograms(app)) return null;
+    if (hasPrograms === false) return kind.isFetched ? null : `lacks the package ${kind.package}`;
     const { localPeer, versions } = this.#parts;
     const from = localPeer.peers().find(({ peer }) => peer === writerOf(volume));
     if (from?.verdict !== 'alive') return null;
@@ -135,7 +143,7 @@ export class AgentServers implements Servers {
   }
 
   /** Builds this agent's scripts for a server, even if it has this version. */
-  async redeploy(app: App): Promise<void> {
+  async redeploy(app: App, options: Pick<SetupJob, 'onlyIfChanged'> = {}): Promise<void> {
     const kind = this.#kindOf(app);
     if (kind === null) return;
     const version = await scriptsVersion(kind.engine);
@@ -146,6 +154,7 @@ export class AgentServers implements Servers {
       replaces: app.recent.slugs[0]?.id,
       version,
       host: this.#parts.localPeer.self,
+      ...options,
     };
     const site = new LedgerSite(this.#parts, job);
     await site.look();
@@ -184,7 +193,7 @@ export class AgentServers implements Servers {
     await this.advance(kind, wish, ['setting'], user);
   }
 
-  source(engine: Engine): Promise<Readable> {
+  source(engine: DatabaseEngine): Promise<Readable> {
     return packScripts(engine);
   }
 

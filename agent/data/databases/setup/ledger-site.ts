@@ -36,12 +36,17 @@ import { packScripts } from './pack-scripts.ts';
 import { DEFAULT_HISTORY } from '../../../../src/ledger/wal-history/history-types.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
 import { isExtraServer } from '../../../../src/data/databases/redis/extra-servers.ts';
+import { APT_BUILDPACK } from '../../../../src/deploys/builds/buildpack-choice.ts';
+import { carriesPrograms } from '../../../../src/data/databases/setup/fetched-programs.ts';
+import { isOwnStack } from '../../../../src/stacks.ts';
+import type { HostSurvey } from './survey-hosts.ts';
 
 export type SiteParts = {
   readonly localPeer: LocalPeer;
   readonly addons: Pick<Addons, 'serverApp' | 'sealSetting'>;
   readonly builds: Pick<Builds, 'run'>;
   readonly replicas: Pick<Replicas, 'replicate'>;
+  readonly survey: HostSurvey;
 };
 
 export type SetupJob = {
@@ -54,6 +59,8 @@ export type SetupJob = {
   readonly host: PeerId;
   /** The slug to replace. If other code is deployed meanwhile, this deploy is cancelled. */
   readonly replaces?: BlobId | undefined;
+  /** Releases nothing if the build equals the current slug. */
+  readonly onlyIfChanged?: boolean;
 };
 
 /** How long a new volume's peer may take to confirm it. */
@@ -90,10 +97,11 @@ export class LedgerSite implements SetupSite {
     },
     deploy: () => this.#deploy(),
     port: () => this.#command({ type: 'port.open', app: this.#app.id, process: SERVER_TYPE, number: null }),
-    follower: () => {
+    follower: async () => {
       const { kind, user } = this.#job;
+      if (!kind.replicates) return;
       const wish = { engine: kind.engine, isOn: true, peer: null };
-      return this.#parts.replicas.replicate(this.#volume, wish, { user, request: null });
+      await this.#parts.replicas.replicate(this.#volume, wish, { user, request: null });
     },
     scale: async () => {
       const { id: app, formation } = this.#app;
@@ -150,10 +158,11 @@ export class LedgerSite implements SetupSite {
   #claim(): Promise<unknown> {
     const { localPeer } = this.#parts;
     const { id: app } = this.#app;
-    const wished = Object.entries(this.#job.wish.config ?? {});
+    const { kind, wish } = this.#job;
+    const wished = Object.entries({ ...wish.config, ...(!kind.replicates && { [kind.markVar]: 'yes' }) });
     const config = {
       ...Object.fromEntries(wished.map(([key, value]) => [key, localPeer.seal(app, key, value)])),
-      [PROVIDER_VAR]: localPeer.seal(app, PROVIDER_VAR, this.#job.kind.provider),
+      [PROVIDER_VAR]: localPeer.seal(app, PROVIDER_VAR, kind.provider),
       [PASSWORD_VAR]: localPeer.seal(app, PASSWORD_VAR, randomBytes(PASSWORD_BYTES).toString('base64url')),
     };
     return this.#command({ type: 'config.patch', app, config }, this.#releaseRequest);
@@ -173,9 +182,11 @@ export class LedgerSite implements SetupSite {
 
   async #deploy(): Promise<void> {
     const { localPeer, builds } = this.#parts;
-    const { kind, wish, user, version, replaces } = this.#job;
+    const { kind, wish, user, version, replaces, onlyIfChanged = false } = this.#job;
     const { id: app, name } = this.#app;
-    await this.#command({ type: 'buildpacks.set', app, buildpacks: [SERVER_BUILDPACK] });
+    const fetches = await this.#mustFetch();
+    const buildpacks = [...(fetches ? [APT_BUILDPACK] : []), SERVER_BUILDPACK];
+    if (!onlyIfChanged) await this.#command({ type: 'buildpacks.set', app, buildpacks });
     const refuse = (): string | null => {
       const now = localPeer.view().apps.get(app) ?? this.#app;
       if (replaces !== undefined && now.recent.slugs[0]?.id !== replaces)
@@ -186,14 +197,32 @@ export class LedgerSite implements SetupSite {
       const isPrepared = wish.rebuild === true && wish.peer !== undefined;
       return isPrepared && holder !== this.#host() ? 'the primary has moved to another host' : null;
     };
-    const source = await packScripts(kind.engine);
-    const build = { app, build: randomUUID(), user, source, version, bundle: null, isFolder: true, refuse };
+    const source = await packScripts(kind.engine, fetches);
+    const build = {
+      app,
+      build: randomUUID(),
+      user,
+      source,
+      version,
+      bundle: null,
+      isFolder: true,
+      refuse,
+      onlyIfChanged,
+    };
     // A server's build is short, so it goes ahead of the builds that are waiting.
     const outcome = await builds.run({ ...build, request: this.#releaseRequest, isUrgent: true }, () => {});
     if (outcome.status === 'succeeded') return;
     throw new PlatformError('setup_failed', `The build of "${name}" failed: ${outcome.reason}`, {
-      hint: `For details, run: kith builds:output -a ${name}`,
+      hint: `${fetches ? `It downloads the package ${kind.package} from Debian's mirror. ` : ''}For details, run: kith builds:output -a ${name}`,
     });
+  }
+
+  /** The server may move to any host, so their own programs are enough only if all have them. */
+  async #mustFetch(): Promise<boolean> {
+    const { engine, isFetched } = this.#job.kind;
+    if (!isFetched) return false;
+    if (carriesPrograms(this.#app) || isOwnStack(this.#app.stack ?? '')) return true;
+    return (await this.#parts.survey(engine)).some(({ hasPrograms }) => hasPrograms === false);
   }
 
   #wishedHost(): PeerResource {

@@ -1,3 +1,4 @@
+import { ENGINES, type DatabaseEngine } from '../../../../src/lib/databases/engines.ts';
 import { buffer } from 'node:stream/consumers';
 import { scriptsVersion, versionOfFiles } from '../../../../outside/server-scripts.ts';
 import type { Server } from '../../../../src/api/servers/server-status.ts';
@@ -8,17 +9,19 @@ import type { Blobs } from '../../../../src/interfaces/blobs.ts';
 import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
 import type { ServerScripts } from '../../../../src/interfaces/servers.ts';
 import type { SlugRef } from '../../../../src/ledger/releases/release-types.ts';
-import type { Engine } from '../../../../src/ledger/volumes/roles-types.ts';
 import { watchedServers, type ServerApps } from '../../../../src/api/servers/watched-servers.ts';
 import { unpackEntries } from '../../lib/tar-entries.ts';
 import { readZstd } from '../../../lib/archives/zstd-files.ts';
 import type { Chores } from '../../../lib/chores/chores.ts';
+import {
+  carriesPrograms,
+  isFetchedFile,
+  SCRIPTS_BYTES_MAX,
+} from '../../../../src/data/databases/setup/fetched-programs.ts';
 
 export type ReaderParts = { readonly localPeer: LocalPeer; readonly blobs: Pick<Blobs, 'fetch' | 'path'> };
 
 const FETCH_MS = 5_000;
-/** Kith's own scripts are about a tenth of this. */
-const BYTES_MAX = 1024 ** 2;
 const EDITED: ScriptsVerdict = { tag: 'edited' };
 
 export class ScriptReader implements ServerScripts {
@@ -49,7 +52,7 @@ export class ScriptReader implements ServerScripts {
 
   known({ app }: Server): ScriptsVerdict | null {
     const [slug, read] = [bundledScripts(app), this.#read.get(app.id)];
-    if (slug === null || slug.bytes > BYTES_MAX) return EDITED;
+    if (slug === null || (slug.bytes > SCRIPTS_BYTES_MAX && !carriesPrograms(app))) return EDITED;
     return read?.slug.id === slug.id && read.slug.commit === slug.commit ? read.verdict : null;
   }
 
@@ -61,21 +64,30 @@ export class ScriptReader implements ServerScripts {
     return verdict;
   }
 
-  async #judge(engine: Engine, slug: SlugRef): Promise<ScriptsVerdict> {
+  async #judge(engine: DatabaseEngine, slug: SlugRef): Promise<ScriptsVerdict> {
     const { blobs, localPeer } = this.#parts;
     const shipped = await scriptsVersion(engine);
     if (slug.commit === shipped) return { tag: 'current' };
     const others = localPeer
       .peers()
       .flatMap(({ peer, verdict }) => (verdict === 'alive' && peer !== localPeer.self ? peer : []));
-    await blobs.fetch(slug.id, others, AbortSignal.timeout(FETCH_MS));
+    await blobs.fetch(
+      slug.id,
+      others,
+      AbortSignal.timeout(FETCH_MS * Math.ceil(slug.bytes / SCRIPTS_BYTES_MAX)),
+    );
     const files = new Map<string, Buffer>();
     let bytes = 0;
     for await (const { name, size, header, chunks } of unpackEntries(readZstd(blobs.path(slug.id)))) {
+      const path = name.replace(/^(\.\/)?(app\/)?/, '');
+      if (ENGINES[engine].isFetched && isFetchedFile(path)) {
+        for await (const _ of chunks);
+        continue;
+      }
       bytes += size;
-      if (bytes > BYTES_MAX || (header.type !== 'file' && header.type !== 'directory')) return EDITED;
+      if (bytes > SCRIPTS_BYTES_MAX || (header.type !== 'file' && header.type !== 'directory')) return EDITED;
       const content = await buffer(chunks);
-      if (header.type === 'file') files.set(name.replace(/^(\.\/)?(app\/)?/, ''), content);
+      if (header.type === 'file') files.set(path, content);
     }
     const found = {
       version: versionOfFiles(files),

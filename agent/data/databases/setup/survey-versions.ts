@@ -1,37 +1,29 @@
+import { DATABASE_ENGINES, ENGINES, type DatabaseEngine } from '../../../../src/lib/databases/engines.ts';
 import { constants } from 'node:fs';
 import { glob, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { run } from '../../../../outside/run.ts';
-import { versionOfProgram } from '../../../../src/data/databases/data-versions.ts';
+import { versionOfProgram, versionHeader } from '../../../../src/data/databases/data-versions.ts';
 import type { PeerId, VolumeId } from '../../../../src/ids.ts';
 import type { Mesh } from '../../../../src/interfaces/mesh.ts';
-import type { Engine } from '../../../../src/ledger/volumes/roles-types.ts';
 import { askPeer } from '../../../lib/peer-service/ask.ts';
 import { serve } from '../../../lib/peer-service/serve.ts';
 import type { PeerService } from '../../../lib/peer-service/service.ts';
 
-type Question = { readonly engine: Engine; readonly volume: VolumeId; readonly copy: string };
+type Question = { readonly engine: DatabaseEngine; readonly volume: VolumeId; readonly copy: string };
 /** The versions that a host's programs write outside Docker, and that of its copy of the data. */
 type Versions = { readonly installed: readonly number[]; readonly data: number | null };
 export type VersionSurvey = (peer: PeerId, question: Question) => Promise<Versions>;
 
 const ASK_MS = 10_000;
 const UNKNOWN: Versions = { installed: [], data: null };
-/** Where the scripts in `services/` look. */
-const PLACES = {
-  postgresql: {
-    programs: '/usr/{lib/postgresql/*/,pgsql-*/,local/pgsql/,local/,}bin/postgres',
-    header: 'postgresql/PG_VERSION',
-  },
-  redis: { programs: '/usr/{local/,}bin/{redis,valkey}-server', header: 'redis/appendonlydir/*.base.rdb' },
-} as const;
 const HEADER_BYTES = 9;
 
 const versionsService: PeerService<Question, Versions> = {
   name: 'server-versions',
   request: z.object({
-    engine: z.enum(['postgresql', 'redis']),
+    engine: z.enum(DATABASE_ENGINES),
     volume: z.guid().transform((id) => id as VolumeId),
     copy: z.string().regex(/^[0-9a-f]{16}$/),
   }),
@@ -53,8 +45,8 @@ export function openVersionSurvey(
     ).catch(() => UNKNOWN);
 }
 
-export async function readVersions(engine: Engine, volume: string): Promise<Versions> {
-  const { programs, header } = PLACES[engine];
+export async function readVersions(engine: DatabaseEngine, volume: string): Promise<Versions> {
+  const [{ programs }, { header, ofHeader }] = [ENGINES[engine], versionHeader(engine)];
   // A link may be left from a package that is gone.
   const answers = await Array.fromAsync(glob(programs), (program) =>
     run(program, ['--version'], { withinMs: ASK_MS }).catch(() => []),
@@ -63,12 +55,12 @@ export async function readVersions(engine: Engine, volume: string): Promise<Vers
   const [file] = await Array.fromAsync(glob(header, { cwd: volume }));
   return {
     installed: found.every((version) => version !== null) ? [...new Set(found)] : [],
-    data: file === undefined ? null : await versionIn(join(volume, file)),
+    data: file === undefined ? null : ofHeader(await headOf(join(volume, file))),
   };
 }
 
-async function versionIn(path: string): Promise<number | null> {
+async function headOf(path: string): Promise<string> {
   await using file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   const { buffer } = await file.read(Buffer.alloc(HEADER_BYTES));
-  return Number(/^(?:REDIS|VALKEY)?(\d+)/.exec(buffer.toString('latin1'))?.[1]) || null;
+  return buffer.toString('latin1');
 }

@@ -17,8 +17,8 @@ export async function openKept(
     throw new CliError(`The kept copy "${copy.id}" is not a database`, {
       hint: `Its files are in ${copy.path} on "${copy.peer.name}"`,
     });
-  const [kind, client] =
-    copy.engine === 'redis' ? [ENGINES.redis, 'redis:cli'] : [ENGINES.postgresql, 'pg:psql'];
+  const kind = ENGINES[copy.engine ?? 'postgresql'];
+  const client = kind.shellCommand;
   const addon = await findDatabase(context, kind, database);
   const { id, name, app } = await createBeside(context, addon, as);
   await screen

@@ -12,11 +12,12 @@ import { poll } from '../../api/poll.ts';
 import { ApiError, CliError, UnreachableError, UsageError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { BUILD_MS } from './server-build.ts';
+import { serviceForHeroku } from '../../../../src/lib/databases/heroku-names.ts';
 
 export function mustServerKind(provider: string): ServerKind {
-  const found = serverKind(provider);
+  const found = serverKind(serviceForHeroku(provider));
   if (found !== null) return found;
-  const ids = ALL_ENGINES.map((kind) => kind.provider).join(' and ');
+  const ids = ALL_ENGINES.map((kind) => kind.provider).join(', ');
   throw new UsageError(`Kith cannot run a server for "${provider}"`, `Supported providers: ${ids}`);
 }
 

@@ -14,6 +14,7 @@ import {
   PROVIDER_VAR,
   SERVER_TYPE,
   serverVolume,
+  markedKind,
 } from '../../../lib/databases/servers.ts';
 import type { ServerAppState } from './setup-types.ts';
 import { writerOf } from '../../../ledger/volumes/holders.ts';
@@ -42,7 +43,9 @@ export function serverAppState(
     const value = app.config.get(key)?.value ?? null;
     return value === null ? null : open(key, value);
   };
-  const isUndecided = formation === null && volume?.replication === undefined;
+  const marked = markedKind(app);
+  const awaitsStack = marked?.upgradesItself === true && (app.stack ?? slug?.stack) !== slug?.stack;
+  const isUndecided = marked === null && formation === null && volume?.replication === undefined;
   return {
     plainOwner: (actorOf(view, app.owner).role ?? 'admin') === 'admin' ? null : app.owner,
     whyForeign: whyForeign(view, app, user),
@@ -56,7 +59,7 @@ export function serverAppState(
     },
     follower: volume?.replication?.isOn === true ? 'on' : isUndecided ? 'undecided' : 'off',
     stack: app.stack ?? slug?.stack ?? null,
-    hasCurrentScripts: slug?.commit === version,
+    hasCurrentScripts: slug?.commit === version && !awaitsStack,
     port: app.ports.get(SERVER_TYPE)?.number ?? null,
     formation,
     primary: primaryState(app, peers),

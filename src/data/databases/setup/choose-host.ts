@@ -1,4 +1,4 @@
-import { ENGINES, type ServerKind } from '../../../lib/databases/engines.ts';
+import type { ServerKind } from '../../../lib/databases/engines.ts';
 import { DEFAULT_SIZE } from '../../../dyno-sizes.ts';
 import { reservedBy, unreservedIn } from '../../../lib/limits/memory-use.ts';
 import { PlatformError } from '../../../errors.ts';
@@ -119,9 +119,9 @@ function pairedHosts(
   return [...groups.values()].filter((group) => group.length > 1).flat();
 }
 
-function obstacleOf({ engine, memory }: ServerNeed, host: ServerHost): string | null {
+function obstacleOf({ package: name, isFetched, memory }: ServerNeed, host: ServerHost): string | null {
   const { draining, runtimeDown, disk } = host.facts;
-  if (host.hasPrograms === false) return `lacks the package ${ENGINES[engine].package}`;
+  if (host.hasPrograms === false && !isFetched) return `lacks the package ${name}`;
   if (draining) return 'is draining';
   if (runtimeDown !== undefined) return 'cannot start dynos';
   if (diskTrouble(disk) !== null) return 'cannot write to its disk';

@@ -1,5 +1,5 @@
+import type { DatabaseEngine } from '../../../lib/databases/engines.ts';
 import type { SlugRef } from '../../../ledger/releases/release-types.ts';
-import type { Engine } from '../../../ledger/volumes/roles-types.ts';
 import { takesOrders } from '../../../lib/databases/servers.ts';
 import { engineOfOlderUpload } from '../../../ledger/addons/older-uploads.ts';
 import { wasShipped } from './was-shipped.ts';
@@ -7,7 +7,8 @@ import { wasShipped } from './was-shipped.ts';
 /** How a server's code relates to the scripts that this version ships. `other` is from another version of Kith. */
 export type ScriptsVerdict =
   | { readonly tag: 'current' | 'edited' }
-  | { readonly tag: 'other'; readonly flaw: 'drops-transactions' | 'no-tls' | null };
+  | { readonly tag: 'other'; readonly flaw: Flaw | null };
+type Flaw = 'drops-transactions' | 'no-tls';
 
 /** The files of a slug. `version` is their hash, as in `outside/server-scripts.ts`. */
 export type SlugScripts = {
@@ -18,10 +19,14 @@ export type SlugScripts = {
 
 /** Redis replays transactions as this user, so it drops them if the user has no rights. */
 const WITHOUT_RIGHTS = "'user default off'";
+const FLAWS: Partial<Record<DatabaseEngine, (found: SlugScripts) => Flaw | null>> = {
+  postgresql: ({ names }) => (names.includes('tls') ? null : 'no-tls'),
+  redis: ({ start }) => (start.includes(WITHOUT_RIGHTS) ? 'drops-transactions' : null),
+};
 
 /** Every version of Kith has named its build after the hash of its files. So other files are a user's own. */
 export function judgeScripts(
-  engine: Engine,
+  engine: DatabaseEngine,
   slug: SlugRef,
   found: SlugScripts,
   shipped: string,
@@ -31,6 +36,5 @@ export function judgeScripts(
   if (found.version !== slug.commit && !wasReplaced) return { tag: 'edited' };
   // An installation whose scripts were edited also names its build after their hash.
   if (!wasShipped(found.version, found.names)) return { tag: 'edited' };
-  if (engine === 'postgresql') return { tag: 'other', flaw: found.names.includes('tls') ? null : 'no-tls' };
-  return { tag: 'other', flaw: found.start.includes(WITHOUT_RIGHTS) ? 'drops-transactions' : null };
+  return { tag: 'other', flaw: FLAWS[engine]?.(found) ?? null };
 }

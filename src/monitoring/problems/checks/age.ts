@@ -13,6 +13,7 @@ import type { Examination, Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
 import { liveFacts, type AgeSight, type OwnSight } from '../sight.ts';
 import { DAY_MS } from '../../../durations.ts';
+import { carriesPrograms, fetchedAt } from '../../../data/databases/setup/fetched-programs.ts';
 
 const YEAR_MS = 365 * DAY_MS;
 const NEW_CLUSTER_MS = 30 * DAY_MS;
@@ -30,7 +31,7 @@ export function oldSoftware(sight: OwnSight, examinations: readonly Examination[
   const isAging = hasAged(view, now);
   const apps = liveApps(view).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const builtAt = Math.max(...liveFacts(statuses).map(({ version }) => buildTimeOf(version)));
-  const parts: OldPart[] = isAging ? [...oldStacks(sight, apps, now)] : [];
+  const parts: OldPart[] = isAging ? [...oldStacks(sight, apps, now), ...oldPackages(apps, now)] : [];
   const latest = ages.latestKith ?? '';
   if (isNewerRelease(latest, liveFacts(statuses))) parts.push({ tag: 'release', version: latest });
   else if (isAging && isPlausible(builtAt) && now - builtAt > YEAR_MS)
@@ -69,6 +70,13 @@ function* oldStacks({ view, statuses }: OwnSight, apps: readonly App[], now: num
     if (now - freshAt > STACK_MS_MAX) yield { tag: 'stack', name, day: dayOf(freshAt) };
     if (hasEnded('Debian', spec.debian, now))
       for (const app of users) yield { tag: 'ended-stack', name, app: app.name, isServer: isKithServer(app) };
+  }
+}
+
+function* oldPackages(apps: readonly App[], now: number): Generator<OldPart> {
+  for (const app of apps.filter(carriesPrograms)) {
+    const at = fetchedAt(app);
+    if (isPlausible(at) && now - at > STACK_MS_MAX) yield { tag: 'packages', app: app.name, day: dayOf(at) };
   }
 }
 

@@ -1,4 +1,4 @@
-import { ENGINES } from '../../../lib/databases/engines.ts';
+import { ENGINES, replicates } from '../../../lib/databases/engines.ts';
 import { peerRef } from '../../../api/peer-names.ts';
 import { mayReturnUnaided, planSwitch } from '../../../api/servers/plan-switch.ts';
 import { isScaledToZero } from '../../../api/servers/server-status.ts';
@@ -134,6 +134,8 @@ function* gapsOf(server: WatchedServer, isAlone: boolean): Generator<Problem> {
   const { volume, status } = server;
   const { primary, follower, witness, survives, follows, reason: why } = status;
   const isDown = !status.accepts_writes;
+  // A live copy has its own problems.
+  if (!replicates(server.engine)) return;
   if (volume.replication?.isOn === false || (isDown && follower?.in_sync === true)) return;
   const given = { ...named(server), why, isDown, isAlone, hosts: follower ? [follower.peer.name] : [] };
   if (follower === null)

@@ -1,3 +1,4 @@
+import { replicates } from '../../../lib/databases/engines.ts';
 import { ownedVolumes } from '../../../api/data/volume.ts';
 import { peerRef } from '../../../api/peer-names.ts';
 import { serverCommand } from '../../../api/servers/engines.ts';
@@ -19,7 +20,7 @@ export function awayProblems({
     const { app, volume } = owned;
     if (!isAway(view, volume)) return [];
     const [at, home] = [peerRef(view, writerOf(volume)).name, peerRef(view, homeOf(view, volume)).name];
-    const server = servers.find((each) => each.volume.id === volume.id);
+    const server = servers.find((each) => each.volume.id === volume.id && replicates(each.engine));
     const minutes = returnWaitMs(view, owned) / 60_000;
     const why =
       minutes > 1 && whyHomeUnfit(view, statuses, owned) === null

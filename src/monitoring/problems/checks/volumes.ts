@@ -1,4 +1,4 @@
-import { ENGINES } from '../../../lib/databases/engines.ts';
+import { ENGINES, replicates } from '../../../lib/databases/engines.ts';
 import { isStuck } from '../../../api/addons/addon-trash.ts';
 import { ownedVolumes } from '../../../api/data/volume.ts';
 import { peerRef } from '../../../api/peer-names.ts';
@@ -111,7 +111,7 @@ export function* uncopiedProblems(
         ),
       }),
     };
-    if (server !== undefined) {
+    if (server !== undefined && replicates(server.engine)) {
       const databases = listNames(data.map(({ name }) => `"${name}"`));
       const command = followCommand(server.engine, app);
       yield problem('database_no_copy', { ...ENGINES[server.engine], ...given, databases, command });

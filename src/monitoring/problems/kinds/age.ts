@@ -9,6 +9,7 @@ import { assertNever } from '../../../step.ts';
 /** Days are written as `2027-01-31`. */
 export type OldPart =
   | Given<'name' | 'day', { tag: 'stack' }>
+  | Given<'app' | 'day', { tag: 'packages' }>
   | Given<'day', { tag: 'kith' }>
   | Given<'version', { tag: 'release' }>
   | Given<'app' | 'name', { tag: 'ended-stack'; isServer: boolean }>
@@ -81,6 +82,11 @@ function wordsOf(part: OldPart): Given<'finding' | 'step'> {
       return {
         finding: `The stack ${part.name} has had no update since ${part.day}`,
         step: 'Update the stack with `kith stack:update`',
+      };
+    case 'packages':
+      return {
+        finding: `A database server's packages have had no update since ${part.day}`,
+        step: `Fetch them with \`kith providers:run kith-mysql --rebuild\`, which restarts the server`,
       };
     case 'kith':
       return {
