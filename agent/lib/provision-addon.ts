@@ -47,7 +47,8 @@ async function ask(
   const { service, plan } = mustFindPlan(addons.services(), named);
   const attachment = uuidOf('setup-attachment', addon) as AttachmentId;
   const now = localPeer.view().apps.get(app);
-  const free = now === undefined ? '' : freeAttachmentName(now, service.prefix, service.id, attachment);
+  const free =
+    now === undefined ? '' : freeAttachmentName(now, service.prefix, service.id, attachment, named);
   await localPeer.command(
     {
       type: 'addon.create',

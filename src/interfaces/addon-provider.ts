@@ -66,13 +66,15 @@ export type ConnectionEnding = {
   readonly closes: boolean;
 };
 
-/** How to load a dump into PostgreSQL. */
+/** How to load a dump into PostgreSQL or MySQL. */
 export type Load = {
   /**
    * Whether to drop the objects that the dump lacks. With null, a dump of Kith's drops them, and any other is refused
    * with `confirmation_required` if it lacks a table.
    */
   readonly resets: boolean | null;
+  /** Loads only these tables of the dump, and keeps all others. */
+  readonly tables?: readonly string[];
   /** Kith made and kept the dump, so it may name any extension or setting. Never set it for an upload. */
   readonly isOwnDump: boolean;
   /** Runs once the dump is accepted and writers are held, unless the database is empty. If it fails, nothing changes. */
@@ -129,7 +131,7 @@ export interface AddonProvider {
     request: { readonly uuid: AddonId; readonly plan: string; readonly config: AddonConfig },
     signal: AbortSignal,
   ): Promise<void>;
-  /** Replaces the add-on's data. Only PostgreSQL does so atomically. @returns what was left out */
+  /** Replaces the add-on's data. In PostgreSQL and MySQL, a dump that fails changes nothing. @returns what was left out */
   restore?(
     config: AddonConfig,
     dump: AsyncIterable<Uint8Array>,

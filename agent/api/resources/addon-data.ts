@@ -22,6 +22,7 @@ import type { Warned } from '../../../src/api/data/volume.ts';
 import { inView } from './in-view.ts';
 import type { RedisResource } from '../../../src/api/addons/redis.ts';
 import type { OutliersResource, PostgresResource } from '../../../src/api/addons/postgres.ts';
+import { hasDumpBackups } from '../../../src/lib/databases/engines.ts';
 
 export const addonDataRoutes = [
   route(addonDataEndpoints.rotate, rotate),
@@ -140,7 +141,13 @@ async function restore(request: ApiRequest, always: true | null): Promise<Reply<
   const { reset = null, trash } = parseParams(loadQuery, request.query());
   using watch = api.openStreams.watch(request.grant('operate', addon.app));
   const signal = request.signal(watch.signal);
-  const how = { resets: always ?? reset, isOwnDump: false };
+  const tables = request.searchParams().getAll('table');
+  if (tables.length > 0 && !hasDumpBackups(addon.service))
+    throw new PlatformError('invalid_params', `Cannot restore single tables: "${addon.name}" has none`);
+  const how = {
+    isOwnDump: false,
+    ...(tables.length > 0 ? { resets: false, tables } : { resets: always ?? reset }),
+  };
   const load = (body: Readable): Promise<readonly string[]> =>
     withTrash(request, { addon, trash, signal }, (hooks) =>
       api.addons.restore(addon, untimed(request, body), signal, { ...how, ...hooks }),

@@ -84,7 +84,8 @@ export async function make(request: ApiRequest, app: App, body: Wish): Promise<R
     options,
     attachment: {
       id: attachment,
-      name: body.attachment?.name ?? freeAttachmentName(app, service.prefix, service.id, attachment),
+      name:
+        body.attachment?.name ?? freeAttachmentName(app, service.prefix, service.id, attachment, body.plan),
     },
     confirm: body.confirm ?? null,
     ...(body.from === undefined ? {} : { from: body.from }),

@@ -35,6 +35,7 @@ import { policyNotes, replacedSchedule } from '../../../src/data/protection/poli
 import { shortenedRetention } from '../../../src/data/backups/shortened-retention.ts';
 import { DEFAULT_POLICY } from '../../../src/ledger/protection/policy.ts';
 import { changedSetting } from '../../../src/lib/changed-setting.ts';
+import { hasDumpBackups } from '../../../src/lib/databases/engines.ts';
 
 type Asked = BodyOf<typeof backupEndpoints.schedule>;
 
@@ -63,12 +64,16 @@ export function peerNamed({ api: { localPeer } }: ApiRequest, name: string | nul
   return mustFindPeer(peerResources(localPeer.view(), localPeer.peers(), localPeer.self), name).id as PeerId;
 }
 
-export function mustBePostgresql(request: ApiRequest, app: App, name: string): Addon {
+export function mustBeSqlDatabase(request: ApiRequest, app: App, name: string): Addon {
   const addon = mustFindAddon(request.view(), app, name);
-  if (addon.service === 'kith-postgresql' && addon.state === 'provisioned') return addon;
-  throw new PlatformError('invalid_params', `"${addon.name}" is not a provisioned PostgreSQL database`, {
-    hint: "See `kith addons`. For Redis, back up the server's volume",
-  });
+  if (hasDumpBackups(addon.service) && addon.state === 'provisioned') return addon;
+  throw new PlatformError(
+    'invalid_params',
+    `"${addon.name}" is not a provisioned PostgreSQL or MySQL database`,
+    {
+      hint: "See `kith addons`. For Redis, back up the server's volume",
+    },
+  );
 }
 
 function list(request: ApiRequest): Reply<readonly BackupScheduleResource[]> {
@@ -182,7 +187,7 @@ function subjectOf(request: ApiRequest, { subject }: Asked): BackupSubject {
   const app = request.appNamed(subject.app, 'operate');
   if (subject.type === 'volume')
     return { type: 'volume', app: app.id, name: mustFindVolume(app, subject.name).name };
-  const addon = mustBePostgresql(request, app, subject.name);
+  const addon = mustBeSqlDatabase(request, app, subject.name);
   return { type: 'database', app: addon.app, addon: addon.id };
 }
 

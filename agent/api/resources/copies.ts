@@ -22,12 +22,14 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { withTrash } from './trash-replaced.ts';
 import { ownAddon } from './addon-data.ts';
-import { mustBePostgresql, seesBackupsOf } from './backup-schedules.ts';
+import { mustBeSqlDatabase, seesBackupsOf } from './backup-schedules.ts';
 import { lastHeir } from '../../../src/ledger/apps/trash/heirs.ts';
 import { lostSource } from '../../../src/ledger/apps/trash/awaited-data.ts';
 import type { RunningRestoreResource } from '../../../src/api/data/running-restore.ts';
 import { appRef } from '../../../src/api/app.ts';
 import { mayView } from '../../../src/api/access.ts';
+import { findAddonById } from '../../../src/ledger/addons/attachments.ts';
+import { serverKind } from '../../../src/lib/databases/engines.ts';
 
 export type Restore = BodyOf<typeof backupEndpoints.restoreCopy>;
 
@@ -47,7 +49,7 @@ const partShape = z.object({
 export async function restoreCopy(
   request: ApiRequest,
   copy: DataCopy,
-  { into, path = null, reset = true, trash = true }: Restore,
+  { into, path = null, reset = true, trash = true, tables }: Restore,
 ): Promise<readonly string[]> {
   const { api, caller } = request;
   const view = request.view();
@@ -57,14 +59,17 @@ export async function restoreCopy(
   mustBeAllowedCopy(view, caller, copy, app);
   if ((isSaved(copy) || copy.kind === 'dump') && copy.subject.type === 'database') {
     if (path !== null) throw unsuitableCopy(view, copy, 'Cannot restore a path');
-    const addon = mustBePostgresql(request, app, place.name);
-    if ('addon' in copy && copy.addon.service !== ownAddon(request, 'operate', addon).service)
-      throw unsuitableCopy(view, copy, 'Cannot load it into PostgreSQL');
+    const addon = mustBeSqlDatabase(request, app, place.name);
+    if ('addon' in copy || tables !== undefined) ownAddon(request, 'operate', addon);
+    const origin = 'addon' in copy ? copy.addon : findAddonById(view, copy.subject.addon);
+    if (origin !== null && origin.service !== addon.service)
+      throw unsuitableCopy(view, copy, `Cannot load it into ${serverKind(addon.service)?.title}`);
+    const how = { resets: reset && tables === undefined, isOwnDump: true, ...(tables && { tables }) };
     const warnings = await withTrash(request, { addon, trash, signal: api.closing }, (hooks) =>
-      api.backups.restoreDatabase(copy, addon, { resets: reset, isOwnDump: true, ...hooks }),
+      api.backups.restoreDatabase(copy, addon, { ...how, ...hooks }),
     );
     const lost = lostSource(view, addon);
-    if (lost !== null)
+    if (lost !== null && tables === undefined)
       await request.command({ type: 'addon.discard', app: lost.app, addon: lost.id, isReplaced: true });
     return warnings;
   }

@@ -1,4 +1,4 @@
-import { serverKind } from '../../../src/lib/databases/engines.ts';
+import { ENGINES, serverKind } from '../../../src/lib/databases/engines.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { findApp, appRef } from '../../../src/api/app.ts';
 import { SETUP_STEPS } from '../../../src/data/databases/setup/setup-types.ts';
@@ -17,6 +17,7 @@ import { mustFitStack } from '../choose-stack.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { extraServers } from '../../../src/data/databases/redis/extra-servers.ts';
+import { serverAt } from '../../../src/lib/databases/servers.ts';
 
 export const providerRoutes = [
   route(providerEndpoints.list, (request) =>
@@ -59,6 +60,16 @@ async function set(
   if (wrong !== undefined) {
     throw new PlatformError('invalid_params', `"${id}" has no setting "${wrong}"`, {
       hint: `Available settings: ${Object.keys(known).join(', ')}`,
+    });
+  }
+  const { server } = settings;
+  if (
+    id === ENGINES.mysql.provider &&
+    server != null &&
+    serverAt(request.view(), URL.parse(server)) === null
+  ) {
+    throw new PlatformError('invalid_params', `"${id}" works only with the server that Kith runs`, {
+      hint: `Run \`kith providers:run ${id}\`. To use another server, give the app its URL: kith config:set DATABASE_URL=mysql://… -a APP`,
     });
   }
   const before = Object.entries(request.view().providers.get(id)?.settings ?? {});

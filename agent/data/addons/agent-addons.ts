@@ -29,6 +29,7 @@ import { HttpProvider } from './http-provider.ts';
 import { DRAIN_PROVIDER } from './log-drain.ts';
 import { ACCESS_SECONDS, ProviderTokens } from './provider-tokens.ts';
 import type { OutliersResource, PostgresResource } from '../../../src/api/addons/postgres.ts';
+import { mysqlVars } from '../../../src/lib/databases/mysql-vars.ts';
 
 /** Gives access to all add-on providers, whether registered in the ledger or built into the agent. */
 export class AgentAddons implements Addons {
@@ -110,11 +111,10 @@ export class AgentAddons implements Addons {
   ): Readonly<Record<string, Sealed | null>> {
     const localPeer = this.#localPeer;
     const sealed = new Map<string, Sealed | null>();
-    for (const { name, key, value } of varsOf(addon, attachments)) {
-      sealed.set(
-        name,
-        value === null ? null : localPeer.seal(app, name, localPeer.open(addon.id, key, value)),
-      );
+    for (const { name, key, value, isPart } of varsOf(addon, attachments)) {
+      const whole = value === null ? null : localPeer.open(addon.id, key, value);
+      const text = whole !== null && isPart === true ? mysqlVars(new URL(whole))[name] : whole;
+      sealed.set(name, text == null ? null : localPeer.seal(app, name, text));
     }
     return Object.fromEntries(sealed);
   }

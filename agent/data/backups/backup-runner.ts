@@ -18,7 +18,7 @@ import { blobGaps } from './cluster-archive.ts';
 import { FileWatches } from './cluster/file-watches.ts';
 import { ClusterSnapshots, type RunSchedule } from './cluster/snapshot-cluster.ts';
 import type { MadeBackup } from './make-backup.ts';
-import { type BackupParts, POSTGRESQL_SERVICE, isAnyHostOff, isPeerAlive, mustBeWritable } from './parts.ts';
+import { type BackupParts, isAnyHostOff, isPeerAlive, mustBeWritable, serverOfSubject } from './parts.ts';
 import { makeSnapshot } from './restic/make-snapshot.ts';
 import type { Repository } from './restic/repository-files.ts';
 import { repositoryOf, resticReader } from './restic/restic-hosts.ts';
@@ -126,7 +126,7 @@ export class BackupRunner {
   async #run(order: Order): Promise<OpId | null> {
     const { schedule, isManual, point, repository, job } = order;
     const parts = this.#parts;
-    const { localPeer, addons } = parts;
+    const { localPeer } = parts;
     const { id, subject, target } = schedule;
     const at = Date.now();
     const [last] = backupRunsOf(localPeer.view(), id);
@@ -139,7 +139,7 @@ export class BackupRunner {
     const noData = unreachableData(
       localPeer.view(),
       subject,
-      addons.serverApp(POSTGRESQL_SERVICE),
+      serverOfSubject(parts, subject),
       (peer) => isPeerAlive(parts, peer),
       schedule.without,
     );

@@ -1,5 +1,5 @@
 /*
- * Brings a recovered PostgreSQL server up to date. The op that moved its volume lists the work, and each step is recorded,
+ * Brings a recovered PostgreSQL or MySQL server up to date. The op that moved its volume lists the work, and each step is recorded,
  * so a repeat continues there. Only the volume's peer runs this, one recovery at a time.
  *
  * 1. No router leads to the server (`hasOutdatedLogins`). Close all logins from inside its dyno, and record `locked`.
@@ -32,7 +32,7 @@ import {
 import { BY_KITH } from '../../lib/by-kith.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { readUnsealed } from './backup-files.ts';
-import { type BackupParts, POSTGRESQL_SERVICE, backupDeadline, presentOf } from './parts.ts';
+import { type BackupParts, backupDeadline, presentOf, serversIn } from './parts.ts';
 import { usedDump } from './recover-databases.ts';
 import { spool } from './temporary-blob.ts';
 
@@ -95,7 +95,12 @@ async function lockOut(parts: BackupParts, server: Recovering): Promise<void> {
     );
   }
   const closed = recovery.databases.filter(({ stage }) => stage !== 'open').map(({ addon }) => addon);
-  await parts.addons.lockOut(POSTGRESQL_SERVICE, closed, backupDeadline(parts));
+  const service = serversIn(parts, parts.localPeer.view()).get(app.id);
+  if (service === undefined)
+    throw new PlatformError('conflict', `"${app.name}" is no longer the server of a provider`, {
+      hint: `Run \`kith providers:run PROVIDER --app ${app.name}\` first`,
+    });
+  await parts.addons.lockOut(service, closed, backupDeadline(parts));
   if (!recovery.isLocked) await record(parts, server, 'locked');
 }
 

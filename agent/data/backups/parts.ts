@@ -11,7 +11,7 @@ import type { Mesh, JoinGrant } from '../../../src/interfaces/mesh.ts';
 import type { Store } from '../../../src/interfaces/store.ts';
 import type { Volumes, VolumeRestores, VolumeRef } from '../../../src/interfaces/volumes.ts';
 import type { Addon } from '../../../src/ledger/addons/addon-types.ts';
-import type { BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
+import type { BackupSubject, BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
 import type { Ledger } from '../../../src/ledger/ledger.ts';
 import type { StoredOp } from '../../../src/ledger/op.ts';
 import type { Replicas } from '../../../src/interfaces/replicas.ts';
@@ -30,6 +30,8 @@ import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
 import { mustFindApp } from '../../../src/api/app.ts';
 import { mustFindVolume } from '../../../src/api/data/volume.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
+import { findAddonById } from '../../../src/ledger/addons/attachments.ts';
+import { ALL_ENGINES } from '../../../src/lib/databases/engines.ts';
 
 export type Chunks = AsyncIterable<Uint8Array>;
 
@@ -120,11 +122,17 @@ export function openPassphrase({ localPeer }: BackupParts, sealed: Sealed): stri
 
 export function serversIn({ addons }: BackupParts, view: View): ServerServices {
   return new Map(
-    [POSTGRESQL_SERVICE, 'kith-redis'].flatMap((service) => {
+    ALL_ENGINES.flatMap(({ provider: service }) => {
       const app = addons.serverApp(service, view);
       return app === null ? [] : [[app, service] as const];
     }),
   );
+}
+
+/** The app that serves an add-on's database. Null for other subjects, and if Kith does not run that server. */
+export function serverOfSubject({ localPeer, addons }: BackupParts, subject: BackupSubject): AppId | null {
+  const addon = subject.type === 'database' ? findAddonById(localPeer.view(), subject.addon) : null;
+  return addon && addons.serverApp(addon.service);
 }
 
 export function ownedVolume({ localPeer }: BackupParts, ref: VolumeRef): OwnedVolume {

@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import { liveApps } from '../../../src/api/app.ts';
+import { addonsOfService } from '../../../src/data/backups/named-files.ts';
+import { hasDumpBackups } from '../../../src/lib/databases/engines.ts';
 import { shortBackupId } from '../../../src/ledger/backups/describe-backup.ts';
 import { isoTime } from '../../../src/lib/text/iso-time.ts';
 import {
@@ -14,7 +15,7 @@ import type { AppId } from '../../../src/ids.ts';
 import type { Addon } from '../../../src/ledger/addons/addon-types.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import type { UsedBackup } from '../../../src/ledger/volumes/recovery-types.ts';
-import { type BackupParts, type Chunks, POSTGRESQL_SERVICE, isPeerAlive, backupDeadline } from './parts.ts';
+import { type BackupParts, type Chunks, isPeerAlive, backupDeadline, serversIn } from './parts.ts';
 import { spool } from './temporary-blob.ts';
 import { readCopy } from './copies/read-copy.ts';
 import type { DumpCopy, SavedCopy } from '../../../src/ledger/backups/copy-types.ts';
@@ -22,16 +23,17 @@ import type { DumpCopy, SavedCopy } from '../../../src/ledger/backups/copy-types
 /** A database and its newest reachable backup. */
 export type HostedDatabase = { readonly addon: Addon; readonly dump: StoredBackup | undefined };
 
-/** Empty unless the app is the PostgreSQL server. */
+/** Empty unless the app is a server whose add-ons have dumps as their backups. */
 export function hostedDatabases(parts: BackupParts, app: AppId): readonly HostedDatabase[] {
-  const { localPeer, addons } = parts;
-  if (addons.serverApp(POSTGRESQL_SERVICE) !== app) return [];
+  const { localPeer } = parts;
+  const service = serversIn(parts, localPeer.view()).get(app);
+  if (!hasDumpBackups(service)) return [];
   const isReachable = (backup: StoredBackup): boolean =>
     isPeerAlive(parts, keeperOfBackup(backup) ?? localPeer.self);
-  return liveApps(localPeer.view())
-    .flatMap((owner) => [...owner.addons.values()])
-    .filter(({ service, state }) => service === POSTGRESQL_SERVICE && state === 'provisioned')
-    .map((addon) => ({ addon, dump: databaseBackups(localPeer.view(), addon.id).find(isReachable) }));
+  return addonsOfService(localPeer.view(), service).map((addon) => ({
+    addon,
+    dump: databaseBackups(localPeer.view(), addon.id).find(isReachable),
+  }));
 }
 
 /** A note for each database whose newest backup is not reachable, and is newer than the server's files. */

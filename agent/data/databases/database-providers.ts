@@ -9,7 +9,8 @@
  *
  * Dumps stream through `agent/data/databases/postgres/postgres-programs.ts` and `agent/api/resources/addon-data.ts`. `pg_dump` and
  * `pg_restore` run in the server's dyno if Kith runs the server (`agent/data/databases/server-dyno.ts`), and otherwise on the
- * host (`agent/data/databases/postgres/postgres-tools.ts`).
+ * host (`agent/data/databases/postgres/postgres-tools.ts`). MySQL has no driver: all its SQL goes through the client in the server's
+ * dyno (`agent/data/databases/mysql/mysql-session.ts`).
  */
 
 import type { BuiltInProvider, ProviderSettings } from '../../../src/interfaces/addon-provider.ts';
@@ -20,6 +21,7 @@ import { Redis } from './redis/redis.ts';
 import { secretMaker } from './secret-maker.ts';
 import { serverDynoAt } from './server-dyno.ts';
 import { extraServerUrl } from './redis/extra-server-url.ts';
+import { mysqlProvider } from './mysql/mysql.ts';
 
 /** @param internalHost the address where this peer's router listens for internal ports */
 export function databaseProviders(
@@ -31,5 +33,6 @@ export function databaseProviders(
   return (settings) => [
     new Postgresql(settings, secretFor, here, serverDynoAt(localPeer)),
     new Redis(settings, secretFor, here, (uuid, url) => extraServerUrl(localPeer, uuid, url)),
+    mysqlProvider(settings, secretFor, serverDynoAt(localPeer)),
   ];
 }

@@ -57,7 +57,7 @@ function mustHaveRoom(name: string): void {
   );
 }
 
-/** Supervises a PostgreSQL client program: concurrency limit, idle timeout, cancellation and errors. */
+/** Supervises a database's client program: concurrency limit, idle timeout, cancellation and errors. */
 export class Program implements Disposable {
   readonly #running: Running;
   readonly #name: string;

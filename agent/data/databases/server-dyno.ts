@@ -55,7 +55,7 @@ export async function startInServer(
   // Inside the dyno, the server listens on $PORT, not on the internal port that clients use.
   const here = { PGHOST: '127.0.0.1', LC_ALL: 'C.UTF-8' };
   const words = [program, ...args].map(shellQuote).join(' ');
-  const command = `export PGPORT=$PORT; set -- ${words}\n${RUN}`;
+  const command = `export PGPORT=$PORT MYSQL_TCP_PORT=$PORT; set -- ${words}\n${RUN}`;
   const { PGPORT: _port, ...others } = env;
   const spec = { command, env: { ...others, ...here }, tty: null };
   return follow(await localPeer.execIn(place, spec, BY_KITH));
@@ -105,11 +105,12 @@ function follow(stream: Duplex): Running {
 /** @returns the program's error output, or null if it succeeded */
 async function pump(stream: Duplex, stdout: PassThrough): Promise<string | null> {
   const decoder = new FrameDecoder();
+  const kept = SAID.length + SAID_LENGTH_MAX;
   let last = Buffer.alloc(0);
   for await (const chunk of stream as AsyncIterable<Uint8Array>) {
     for (const { type, payload } of decoder.push(chunk)) {
       if (type === FRAME.data) {
-        last = Buffer.concat([last, payload]).subarray(-SAID.length - SAID_LENGTH_MAX);
+        last = Buffer.concat([last, payload.subarray(-kept)]).subarray(-kept);
         stdout.write(payload);
         await new Promise<void>((resolve) => whenDrained(stdout, resolve));
       } else if (type === FRAME.exit) {

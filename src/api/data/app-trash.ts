@@ -14,6 +14,7 @@ import { appRef, liveApps, type AppRef } from '../app.ts';
 import { isoTime } from '../../lib/text/iso-time.ts';
 import { awaitedDatabases } from './awaited-databases.ts';
 import { lostWith } from '../../ledger/volumes/lost-volume.ts';
+import { hasDumpBackups } from '../../lib/databases/engines.ts';
 
 /** A destroyed app, or the services of a project that were destroyed together. */
 export type TrashedAppResource = {
@@ -152,7 +153,7 @@ function* warningsOf(peers: readonly PeerStatus[], app: App): Generator<string> 
   for (const { isHeir, state, name, from, service } of app.addons.values()) {
     if (isHeir !== true || state !== 'provisioned') continue;
     const dump = from && app.addons.get(from)?.dump;
-    if (dump?.stored === null && dump.isLost === undefined && service !== 'kith-postgresql')
+    if (dump?.stored === null && dump.isLost === undefined && !hasDumpBackups(service))
       yield `The database "${name}" is empty, because the trash had no data of it`;
     yield `The database "${name}" has a new URL. The app's config vars have it, but any copy elsewhere is out of date`;
   }

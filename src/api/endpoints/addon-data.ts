@@ -15,7 +15,7 @@ const kill = z.object({
   force: z.boolean().nullish(),
 });
 
-/** The query of `restore` and `replace`, for PostgreSQL. Without `reset`, the dump decides: see `Load`. */
+/** The query of `restore` and `replace`, for SQL databases. Without `reset`, the dump decides: see `Load`. `table` may be repeated. */
 export const loadQuery = z.object({ reset: z.stringbool().optional(), trash: z.stringbool().default(true) });
 
 /** Kith extensions for the add-ons of built-in providers. */

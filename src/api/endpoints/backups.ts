@@ -65,6 +65,8 @@ const restore = z.object({
   into: z.object({ app: label(200), name: label(300) }).nullish(),
   /** With false, a database keeps the tables that the backup lacks. */
   reset: z.boolean().optional(),
+  /** Restores only these tables of a database, and keeps all others. */
+  tables: z.array(label(300)).min(1).max(1_000).optional(),
   /** With false, a database's present data is not saved first. */
   trash: z.boolean().optional(),
 });

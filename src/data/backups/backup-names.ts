@@ -4,6 +4,7 @@ import type { StoredBackup } from '../../ledger/backups/stored-backups.ts';
 import type { View } from '../../ledger/view.ts';
 import { addonsOfService } from './named-files.ts';
 import { allVolumes } from './obstacles.ts';
+import { ALL_ENGINES } from '../../lib/databases/engines.ts';
 
 /** Precedes the time of a snapshot's files in its tag, in wall ms. restic's own time is later. */
 export const INSTANT_TAG = 'instant=';
@@ -57,7 +58,7 @@ export function subjectsByLabel(view: View): ReadonlyMap<string, readonly Backup
     ...allVolumes(view).map(
       ({ app, volume }) => ({ type: 'volume', app: app.id, name: volume.name }) as const,
     ),
-    ...addonsOfService(view, 'kith-postgresql').map(
+    ...ALL_ENGINES.flatMap((kind) => (kind.hasDumpBackups ? addonsOfService(view, kind.provider) : [])).map(
       ({ app, id }) => ({ type: 'database', app, addon: id }) as const,
     ),
   ];

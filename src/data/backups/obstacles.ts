@@ -51,7 +51,7 @@ export function isAmong({ app, volume }: AppVolume, names: BackupSchedule['witho
 
 /**
  * Explains which of a subject's data is on hosts that are off. Null if all of it is reachable.
- * @param server the app that runs the PostgreSQL server, if Kith runs it
+ * @param server the app that serves the subject's database, if Kith runs it
  */
 export function unreachableData(
   view: View,

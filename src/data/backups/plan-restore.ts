@@ -32,6 +32,7 @@ import { restoredNote } from './recovery-notes.ts';
 import { isServerVolume } from './restic-rules.ts';
 import { standsFor } from '../../ledger/apps/trash/heirs.ts';
 import { isPointSchedule } from '../../ledger/backups/point-schedules.ts';
+import { ENGINES, hasDumpBackups } from '../../lib/databases/engines.ts';
 
 export type RestoreSources = {
   readonly view: View;
@@ -41,6 +42,7 @@ export type RestoreSources = {
   /** The backup that has the ledger, and the volumes in its archive. */
   readonly own: StoredBackup;
   readonly inline: ReadonlyMap<VolumeId, unknown>;
+  /** Of the PostgreSQL server. */
   readonly history: readonly Period[];
   /** If false, other backups only supply what `own` lacks. */
   readonly wantsNewest: boolean;
@@ -92,13 +94,12 @@ export function planRestore(sources: RestoreSources): RestorePlan {
     if (source?.isOwn === false) notes.push(restoredNote(owned, source));
     if (offered[0] !== undefined && offered[0] !== source)
       notes.push(newerNote(name, offered[0], named, app.name));
-    if (!isServerVolume(owned) || servers.get(app.id) !== 'kith-postgresql') {
+    const service = servers.get(app.id);
+    if (!isServerVolume(owned) || !hasDumpBackups(service)) {
       if (source !== undefined) rows.push({ ...source, name, named });
       continue;
     }
-    const plans = addonsOfService(view, 'kith-postgresql').map((addon) =>
-      planDatabase(sources, chosen, source, addon),
-    );
+    const plans = addonsOfService(view, service).map((addon) => planDatabase(sources, chosen, source, addon));
     rows.push(...plans.map((each) => each.rows));
     notes.push(...plans.flatMap((each) => each.notes));
     const databases = plans.map((each) => each.recovery);
@@ -152,7 +153,7 @@ function planDatabase(
       ...dumps
         .filter((dump) => dumpedBy(dump) <= limit)
         .map(({ run }) => ({ id: shortBackupId(run), at: run.at })),
-      ...history
+      ...(addon.service === ENGINES.postgresql.provider ? history : [])
         .filter(({ from }) => from <= limit)
         .map(({ to }) => ({ id: FROM_HISTORY, at: Math.floor(Math.min(to, limit)) }))
         .filter(({ at }) => at > addon.createdAt),

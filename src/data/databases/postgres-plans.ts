@@ -1,3 +1,5 @@
+import type { AddonPlan } from '../../interfaces/addon-provider.ts';
+
 /** PostgreSQL's value for a role without a connection limit. */
 export const NO_LIMIT = -1;
 
@@ -6,6 +8,15 @@ export const POSTGRES_PLANS = [
   { name: 'basic', connections: 100 },
   { name: 'unlimited', connections: NO_LIMIT },
 ] as const;
+
+/** MySQL has the same plans. */
+export const DATABASE_PLANS: readonly AddonPlan[] = POSTGRES_PLANS.map(({ name, connections }) => ({
+  name,
+  humanName: name.charAt(0).toUpperCase() + name.slice(1),
+  description:
+    connections < 0 ? 'As many connections as the server allows one add-on' : `${connections} connections`,
+  cents: 0,
+}));
 
 export type ConnectionBudget = {
   /** The connections that the server gives to roles other than superusers. */

@@ -4,6 +4,8 @@ import type { Sealed } from '../values.ts';
 import type { Release } from '../releases/release-types.ts';
 import type { View } from '../view.ts';
 import type { Addon, Attachment } from './addon-types.ts';
+import { ENGINES } from '../../lib/databases/engines.ts';
+import { mysqlAttachmentNames, partNames } from '../../lib/databases/mysql-vars.ts';
 
 export const ATTACHMENT_NAME_PATTERN = /^[A-Z][A-Z0-9_]{0,99}$/;
 
@@ -46,6 +48,8 @@ export type AttachmentVar = {
   readonly key: string;
   /** Null if the provider removed the var. */
   readonly value: Sealed | null;
+  /** The app gets only a part of this value: see `mysqlVars`. */
+  readonly isPart?: true;
 };
 
 /** Searches all apps, and includes deprovisioned add-ons. */
@@ -95,7 +99,10 @@ export function varsOf(
   attachments: readonly Pick<Attachment, 'name'>[],
 ): readonly AttachmentVar[] {
   return attachments.flatMap(({ name }) =>
-    [...addon.config].map(([key, value]) => ({ name: varName(addon.prefix, name, key), key, value })),
+    [...addon.config].flatMap(([key, value]): readonly AttachmentVar[] => [
+      { name: varName(addon.prefix, name, key), key, value },
+      ...partNames(addon.service, name).map((part) => ({ name: part, key, value, isPart: true as const })),
+    ]),
   );
 }
 
@@ -122,10 +129,21 @@ export function takenNames(app: App): ReadonlySet<string> {
   ]);
 }
 
-/** The default attachment name: the prefix or, if that is taken, the service name plus a colour. */
-export function freeAttachmentName(app: App, prefix: string, service: string, id: AttachmentId): string {
+/**
+ * The default attachment name: the prefix or, if that is taken, the service name plus a colour.
+ * @param asked the plan as the user named it, which may be that of one of Heroku's add-ons
+ */
+export function freeAttachmentName(
+  app: App,
+  prefix: string,
+  service: string,
+  id: AttachmentId,
+  asked: string = service,
+): string {
   const taken = takenNames(app);
-  if (!taken.has(prefix)) return prefix;
+  const usual = service === ENGINES.mysql.provider ? mysqlAttachmentNames(asked) : [prefix];
+  const free = usual.find((name) => !taken.has(name));
+  if (free !== undefined) return free;
   const stem = service.toUpperCase().replaceAll('-', '_');
   const first = Number.parseInt(id.slice(0, 4), 16) % COLOURS.length;
   const colours = [...COLOURS.slice(first), ...COLOURS.slice(0, first)];

@@ -24,6 +24,7 @@ import {
   mustLiveAddon,
 } from './must-addon.ts';
 import { mustHaveFormat } from '../../upgraded.ts';
+import { partNames } from '../../lib/databases/mysql-vars.ts';
 
 const ADDONS_MAX = 100;
 
@@ -43,7 +44,7 @@ export function createAddon(
   mustBeFree(app, attachment.name);
   mustConfirm(
     app,
-    willSet.map((key) => varName(prefix, attachment.name, key)),
+    [...willSet.map((key) => varName(prefix, attachment.name, key)), ...partNames(service, attachment.name)],
     confirm,
   );
   const live = [...app.addons.values()].filter((each) => each.state !== 'deprovisioned');

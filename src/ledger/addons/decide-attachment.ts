@@ -14,7 +14,7 @@ import {
 } from '../releases/release-text.ts';
 import { isSameSealed } from '../same-sealed.ts';
 import type { Addon, Attached, Attachment, SealedConfig } from './addon-types.ts';
-import { attachedHere, attachmentVars, findAddonById, isGoing, varName, varsOf } from './attachments.ts';
+import { attachedHere, attachmentVars, findAddonById, isGoing, varsOf } from './attachments.ts';
 import { mustAttachable, mustAttachmentName, mustBeFree, mustConfirm } from './must-addon.ts';
 import { AWAITED } from '../apps/trash/awaited-data.ts';
 
@@ -46,7 +46,7 @@ export function addAttachment(
   }
   mustConfirm(
     app,
-    [...addon.config.keys()].map((key) => varName(addon.prefix, name, key)),
+    varsOf(addon, [{ name }]).map((each) => each.name),
     confirm,
   );
   const isReady = addon.state === 'provisioned';

@@ -111,6 +111,10 @@ export function serverKind(provider: string | null): ServerKind | null {
   return ALL_ENGINES.find((kind) => kind.provider === provider) ?? null;
 }
 
+export function hasDumpBackups(provider: string | undefined): boolean {
+  return serverKind(provider ?? null)?.hasDumpBackups === true;
+}
+
 /** Whether a server can have a follower. The ledger knows only these engines. */
 export function replicates(engine: DatabaseEngine): engine is Engine {
   return ENGINES[engine].replicates;

@@ -102,6 +102,7 @@ test.for([
           take(typeof progress === 'string' ? progress : progress.stage),
       },
       addons: {
+        serverApp: (service: string) => (service === 'kith-postgresql' ? ledger.app().id : null),
         lockOut: () => take('lock out'),
         withOtherPassword: () => 'closed',
         revive: (addon: unknown) => take(addon === 'closed' ? 'other password' : "app's password"),

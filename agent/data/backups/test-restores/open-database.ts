@@ -24,6 +24,8 @@ const SCRIPTS = {
   redis: script('redis.sh'),
   sqlite: script('sqlite.sh'),
 };
+/** For the engines whose usual script takes no dump. */
+const DUMP_SCRIPTS: Partial<typeof SCRIPTS> = { mysql: script('mysql-dump.sh') };
 const CHECK_SQLITE = script('check-sqlite.py');
 const OPEN_MS = 3_600_000;
 const MEMORY_MIB = { min: 128, max: 2_048 };
@@ -31,7 +33,7 @@ const MEMORY_MIB = { min: 128, max: 2_048 };
 /** Runs the database's real program on the copy, which it changes. */
 export async function openDatabase(
   { runtime, folder, slugs, signal }: Bench,
-  { engine, path }: Pick<OpenedDatabase, 'engine' | 'path'>,
+  { engine, path, isDump = false }: Pick<OpenedDatabase, 'engine' | 'path'> & { readonly isDump?: boolean },
   { withinMs = OPEN_MS, freeBytes = freemem() } = {},
 ): Promise<Verdict> {
   const memoryMiB = Math.min(MEMORY_MIB.max, Math.floor(freeBytes / 2 / 1024 ** 2));
@@ -39,10 +41,11 @@ export async function openDatabase(
     return { outcome: 'untried', detail: 'the host has too little free memory' };
   const late = AbortSignal.timeout(withinMs);
   const args = [join(ISOLATED_PATH, path), ...(engine === 'sqlite' ? [CHECK_SQLITE] : [])];
+  const chosen = (isDump ? DUMP_SCRIPTS[engine] : undefined) ?? SCRIPTS[engine];
   let detail = '';
   try {
     for (const fetch of [...(engine === 'sqlite' ? [] : slugs), null]) {
-      const spec = { slug: (await fetch?.()) ?? null, folder, script: SCRIPTS[engine], args, memoryMiB };
+      const spec = { slug: (await fetch?.()) ?? null, folder, script: chosen, args, memoryMiB };
       const output = await runtime.runIsolated(spec, AbortSignal.any([signal, late]));
       const [, tag, text] = /^kith-verdict (\w+) (.*)$/m.exec(output) ?? [];
       detail =

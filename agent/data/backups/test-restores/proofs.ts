@@ -158,7 +158,10 @@ export class Proofs {
   #hostOf(task: ProofTask): PeerId {
     const { localPeer } = this.#parts;
     if (task.subject.type === 'cluster') return hostOfTarget(task.backup.schedule.target) ?? localPeer.self;
-    const app = task.volume === null ? serverOf(this.#parts) : localPeer.view().apps.get(task.subject.app);
+    const app =
+      task.volume === null
+        ? serverOf(this.#parts, task.subject)
+        : localPeer.view().apps.get(task.subject.app);
     const volume = app && (task.volume === null ? serverVolume(app) : app.volumes.get(task.volume));
     const host = volume == null ? localPeer.self : writerOf(volume);
     // The backup of a lost host's data matters most.

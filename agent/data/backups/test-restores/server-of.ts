@@ -1,8 +1,9 @@
 import type { App } from '../../../../src/ledger/apps/app-types.ts';
-import { type BackupParts, POSTGRESQL_SERVICE } from '../parts.ts';
+import type { BackupSubject } from '../../../../src/ledger/backups/backup-types.ts';
+import { type BackupParts, serverOfSubject } from '../parts.ts';
 
-/** Only PostgreSQL add-ons have scheduled dumps. Undefined if Kith does not run their server. */
-export function serverOf(parts: BackupParts): App | undefined {
-  const server = parts.addons.serverApp(POSTGRESQL_SERVICE, parts.localPeer.view());
+/** The server of a dump's add-on. Undefined if Kith does not run it. */
+export function serverOf(parts: BackupParts, subject: BackupSubject): App | undefined {
+  const server = serverOfSubject(parts, subject);
   return server === null ? undefined : parts.localPeer.view().apps.get(server);
 }

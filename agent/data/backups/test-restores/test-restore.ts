@@ -14,7 +14,7 @@ import { slugOn } from '../../../../src/ledger/releases/variants.ts';
 import { usersOf } from '../../../../src/ledger/volumes/shares.ts';
 import { fetchSlug, slugBlobs } from '../../../lib/files/slug-files.ts';
 import { readUnsealed } from '../backup-files.ts';
-import type { BackupParts } from '../parts.ts';
+import type { BackupParts, Chunks } from '../parts.ts';
 import { type Bench, openDatabase } from './open-database.ts';
 import { restoreFiles, type Room } from './restore-files.ts';
 import { surveyFolder } from './survey-folder.ts';
@@ -24,6 +24,8 @@ import { mustBeFound } from './must-be-found.ts';
 import { serverOf } from './server-of.ts';
 import { testCluster } from './test-cluster.ts';
 import { formatSize } from '../../../../src/lib/text/format-size.ts';
+import { findAddonById } from '../../../../src/ledger/addons/attachments.ts';
+import { serverKind } from '../../../../src/lib/databases/engines.ts';
 
 /** Restores a backup into a scratch folder on this host, and opens its databases. Rejects if the restore fails. */
 export async function testRestore(
@@ -66,22 +68,34 @@ async function testDump(
   task: ProofTask,
   { scratch, signal, ...limit }: Room,
 ): Promise<ProofFindings> {
-  const engine = 'postgresql';
+  const addon =
+    task.subject.type === 'database' ? findAddonById(parts.localPeer.view(), task.subject.addon) : null;
+  const engine = serverKind(addon?.service ?? null)?.engine ?? 'postgresql';
   if (task.backup.file.bytes > limit.bytes) throw overBudget(limit, task.backup.file.bytes);
   const folder = join(scratch, 'files');
   const dump = join(folder, 'dump');
   await mkdir(folder);
-  const { contents, head, tail } = await openDump(readUnsealed(parts, task.backup));
-  const { edit, added } = planLoad(contents?.entries ?? [], { ...ANY_TARGET, resets: false, isOwn: true });
-  await writeFile(dump, joined(contents?.edited(edit, added) ?? head, tail), { signal });
+  const content = readUnsealed(parts, task.backup);
+  await writeFile(dump, engine === 'postgresql' ? await asLoaded(content) : content, { signal });
   const restored = { files: 1, bytes: (await stat(dump)).size };
-  const verdict = await openDatabase(benchFor(parts, task, folder, signal), { engine, path: 'dump' });
+  const verdict = await openDatabase(benchFor(parts, task, folder, signal), {
+    engine,
+    path: 'dump',
+    isDump: true,
+  });
   return judgeRestore({
     restored,
     sampledFrom: null,
     databases: [{ engine, path: '', ...verdict }],
     unopened: 0,
   });
+}
+
+/** A PostgreSQL dump with the edits of a real restore. */
+async function asLoaded(dump: Chunks): Promise<Chunks> {
+  const { contents, head, tail } = await openDump(dump);
+  const { edit, added } = planLoad(contents?.entries ?? [], { ...ANY_TARGET, resets: false, isOwn: true });
+  return joined(contents?.edited(edit, added) ?? head, tail);
 }
 
 /** Uses today's images, because a real restore would run with them. */
@@ -92,7 +106,7 @@ function benchFor(parts: BackupParts, task: ProofTask, folder: string, signal: A
   const users =
     owner && volume
       ? usersOf(localPeer.view(), owner, volume)
-      : [{ app: serverOf(parts), type: SERVER_TYPE }];
+      : [{ app: serverOf(parts, task.subject), type: SERVER_TYPE }];
   const arch = localPeer.peers().find(({ peer }) => peer === localPeer.self)?.facts?.arch ?? '';
   const slugs = users.flatMap(({ app, type }) => {
     const slug = app && currentSlug(app);

@@ -6,8 +6,8 @@ import {
   type DumpEntry,
 } from '../../../../src/data/databases/postgres-archive.ts';
 import { PlatformError } from '../../../../src/errors.ts';
+import { listed } from '../../../../src/data/databases/listed-tables.ts';
 
-const TABLES_SHOWN = 50;
 const NAMED = `SELECT nspname || '.' || relname AS name, c.oid::regclass::text AS quoted,
     row_security_active(c.oid) AND pg_relation_size(c.oid) > 0 AS "mayHideRows"
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
@@ -59,11 +59,6 @@ export async function mustFit(
 export function lackedTables(entries: readonly DumpEntry[], tables: readonly string[]): readonly string[] {
   const [created, filled] = [namesOf(entries, 'TABLE'), namesOf(entries, 'TABLE DATA')];
   return tables.filter((table) => !created.has(table) && !filled.has(table));
-}
-
-export function listed(tables: readonly string[]): string {
-  const shown = tables.slice(0, TABLES_SHOWN).map((table) => JSON.stringify(table));
-  return `${shown.join(', ')}${tables.length > TABLES_SHOWN ? ` and ${tables.length - TABLES_SHOWN} more` : ''}`;
 }
 
 function namesOf(entries: readonly DumpEntry[], wanted: string): ReadonlySet<string> {

@@ -22,7 +22,8 @@ import { localeOfDump } from '../../../../src/data/databases/postgres-locale.ts'
 import { PlatformError } from '../../../../src/errors.ts';
 import { adoptLocale, ANY_OBJECT } from './postgres-databases.ts';
 import { FILTERED, finishLoad, FOREIGN, PUBLISHED, type Before } from './postgres-finish-load.ts';
-import { lackedTables, listed, mustFit } from './postgres-fit.ts';
+import { listed } from '../../../../src/data/databases/listed-tables.ts';
+import { lackedTables, mustFit } from './postgres-fit.ts';
 import { guardLoad } from './postgres-guard.ts';
 import { restoreDatabase, type PostgresPlace } from './postgres-programs.ts';
 import { PostgresServer } from './postgres-server.ts';

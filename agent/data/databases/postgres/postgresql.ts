@@ -1,6 +1,6 @@
 import type { ConnectionsResource } from '../../../../src/api/addons/connection.ts';
 import { countRows, type Counts } from '../../../../src/data/databases/data-counts.ts';
-import { connectionsOf, POSTGRES_PLANS } from '../../../../src/data/databases/postgres-plans.ts';
+import { connectionsOf, DATABASE_PLANS } from '../../../../src/data/databases/postgres-plans.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { OWN_DUMP } from '../../../../src/interfaces/addon-provider.ts';
 import type { AddonId } from '../../../../src/ids.ts';
@@ -45,13 +45,7 @@ const SERVICE: AddonService = {
   name: 'Kith PostgreSQL',
   prefix: 'DATABASE',
   configVars: ['DATABASE_URL'],
-  plans: POSTGRES_PLANS.map(({ name, connections }) => ({
-    name,
-    humanName: name.charAt(0).toUpperCase() + name.slice(1),
-    description:
-      connections < 0 ? 'As many connections as the server allows one add-on' : `${connections} connections`,
-    cents: 0,
-  })),
+  plans: DATABASE_PLANS,
   isBuiltIn: true,
 };
 

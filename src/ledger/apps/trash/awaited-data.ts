@@ -2,6 +2,7 @@ import type { Addon, Attachment } from '../../addons/addon-types.ts';
 import type { Volume } from '../../volumes/volume-types.ts';
 import type { View } from '../../view.ts';
 import type { App } from '../app-types.ts';
+import { hasDumpBackups } from '../../../lib/databases/engines.ts';
 
 /** The config version of an attachment whose vars still lead to the destroyed database. */
 export const AWAITED = 'awaited';
@@ -23,9 +24,9 @@ export function awaitsData(app: App): boolean {
   );
 }
 
-/** An empty Redis database leaves no dump either, whereas PostgreSQL always leaves one. */
+/** An empty Redis database leaves no dump either, whereas PostgreSQL and MySQL always leave one. */
 export function isDumpLost({ dump, service }: Addon): boolean {
-  return dump?.stored === null && dump.fault === null && (dump.isLost ?? service === 'kith-postgresql');
+  return dump?.stored === null && dump.fault === null && (dump.isLost ?? hasDumpBackups(service));
 }
 
 /** The add-on whose data this heir should have got, if the trash lacks it. Its apps then wait for a backup. */

@@ -1,0 +1,298 @@
+// @module-tag mariadb
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { gzipSync } from 'node:zlib';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { MysqlDatabases } from '../../../agent/data/databases/mysql/mysql-databases.ts';
+import { scratchOf } from '../../../agent/data/databases/mysql/mysql-scratch.ts';
+import { startHere } from '../../../agent/data/databases/program.ts';
+import type { AddonId } from '../../../src/ids.ts';
+import type { AddonConfig, Load } from '../../../src/interfaces/addon-provider.ts';
+import { ServiceProcess } from '../services/service-process.ts';
+
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 240_000 });
+const { signal } = new AbortController();
+let service: ServiceProcess;
+let provider: MysqlDatabases;
+let admin: AddonConfig;
+
+const SHOP = `
+CREATE TABLE customers (id INT PRIMARY KEY, name TEXT, photo BLOB);
+CREATE TABLE orders (id INT PRIMARY KEY AUTO_INCREMENT, customer INT, CONSTRAINT buyer FOREIGN KEY (customer) REFERENCES customers (id) ON DELETE CASCADE);
+CREATE TABLE \`lo\`\`g \\\` (what TEXT) ENGINE=MyISAM;
+INSERT INTO customers VALUES (1, 'Zoë 🐘\\r\\n\\\\! x', 0x00FF0D0A5C27), (2, 'Bo', NULL);
+INSERT INTO orders (customer) VALUES (1), (2);
+CREATE FUNCTION twice(n INT) RETURNS INT DETERMINISTIC RETURN n * 2;
+CREATE VIEW z_base AS SELECT id, twice(id) AS two, 'é🐘' AS mark FROM customers;
+CREATE VIEW a_top AS SELECT MAX(two) AS most, MAX(mark) AS mark FROM z_base;
+CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01' DO DELETE FROM orders;
+DELIMITER //
+CREATE TRIGGER noted AFTER INSERT ON orders FOR EACH ROW BEGIN INSERT INTO \`lo\`\`g \\\` VALUES ('é;;'); END //
+SET sql_mode = 'ANSI_QUOTES' //
+CREATE PROCEDURE hello() BEGIN SELECT "name" FROM customers WHERE id = 2; END //
+`;
+const USE_ALL = `INSERT INTO orders (customer) VALUES (1); SELECT MAX(what) FROM \`lo\`\`g \\\`; SELECT * FROM a_top; CALL hello();
+  SELECT HEX(photo), HEX(name) FROM customers WHERE id = 1; SELECT event_name FROM information_schema.events;`;
+const USED = 'é;;\n4\té🐘\nBo\n00FF0D0A5C27\t5A6FC3AB20F09F90980D0A5C212078\nnightly';
+
+function clientOf({ DATABASE_URL = '' }: AddonConfig) {
+  const { username, password, pathname } = new URL(DATABASE_URL);
+  const args = [
+    '--no-defaults',
+    '-h127.0.0.1',
+    `-P${service.port}`,
+    `-u${username}`,
+    '-NBn',
+    '--default-character-set=utf8mb4',
+  ];
+  const env = { ...process.env, MYSQL_PWD: decodeURIComponent(password) };
+  return { args: [...args, ...(pathname.length > 1 ? [pathname.slice(1)] : [])], env };
+}
+
+function sql(config: AddonConfig, input: string): string {
+  const { args, env } = clientOf(config);
+  const { stdout, stderr } = spawnSync('mariadb', args, { env, input, encoding: 'utf8' });
+  return `${stdout}${/^ERROR.*/m.exec(stderr)?.[0] ?? ''}`.trim();
+}
+
+/** A connection that stays open once it has run `input`. */
+async function session(config: AddonConfig, input: string) {
+  const { args, env } = clientOf(config);
+  const child = spawn('mariadb', [...args, '--skip-reconnect'], { env });
+  child.stdin.write(`${input} SELECT 'ready';\n`);
+  await once(child.stdout, 'data');
+  const end = async (last: string): Promise<string> => (child.stdin.end(last), text(child.stderr));
+  return { end, [Symbol.dispose]: () => void child.kill() };
+}
+
+async function addon(script = '') {
+  const uuid = crypto.randomUUID() as AddonId;
+  const { config } = await provider.provision({ uuid, plan: 'mini' }, signal);
+  expect(sql(config, script)).toBe('');
+  return { uuid, config, database: new URL(config['DATABASE_URL']!).pathname.slice(1) };
+}
+
+const dump = async (config: AddonConfig) => text(await provider.dump(config, signal));
+const load = (config: AddonConfig, file: string | Buffer, how: Partial<Load> = {}) =>
+  provider.restore(config, Readable.from([Buffer.from(file)]), signal, {
+    resets: null,
+    isOwnDump: false,
+    ...how,
+  });
+const leftovers = () =>
+  sql(
+    admin,
+    "SHOW DATABASES LIKE 'kith\\_new%'; SHOW DATABASES LIKE 'kith\\_old%'; SELECT user FROM mysql.user WHERE user LIKE 'kith\\_load%';",
+  );
+
+beforeAll(async () => {
+  service = await ServiceProcess.make('mysql');
+  service.start();
+  await service.opened();
+  const server = `mysql://kith:${encodeURIComponent(service.password)}@kith.internal:${service.port}`;
+  admin = { DATABASE_URL: server };
+  provider = new MysqlDatabases(
+    () => ({ server }),
+    (owner, generation) => `${owner}-${generation}`,
+    () => ({
+      start: async (program, args, env) =>
+        startHere(program, args, { ...env, MYSQL_TCP_PORT: String(service.port) }),
+    }),
+  );
+});
+afterAll(() => service[Symbol.asyncDispose]());
+
+test("an add-on's user reaches only its own database, within its plan", async () => {
+  const [one, other] = [await addon(), await addon('CREATE TABLE secret (a INT);')];
+  expect((await provider.provision({ uuid: one.uuid, plan: 'mini' }, signal)).config).toEqual(one.config);
+  expect(sql(one.config, 'SHOW DATABASES;').split('\n').sort()).toEqual(['information_schema', one.database]);
+  expect(sql(one.config, `SELECT * FROM ${other.database}.secret;`)).toContain('denied');
+  expect(sql(one.config, `CREATE DATABASE ${one.database.replace('_', 'x')};`)).toContain('denied');
+  expect(sql(one.config, 'SELECT @@max_user_connections;')).toBe('20');
+  await provider.changePlan({ uuid: one.uuid, plan: 'basic' }, signal);
+  expect(sql(one.config, 'SELECT @@max_user_connections;')).toBe('100');
+});
+
+test('a rotation ends the old login, and its views, triggers and routines go on', async () => {
+  const { uuid, config } = await addon(SHOP);
+  sql(
+    config,
+    'CREATE TABLE ticks (a INT); CREATE EVENT tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO ticks VALUES (1);',
+  );
+  const next = await provider.rotate({ uuid, config, generation: 'second' }, signal);
+  using old = await session(config, '');
+  await provider.endOthers({ uuid, config: next }, signal);
+  expect(await old.end('SELECT 1;')).toMatch(/gone away|Lost connection|killed/);
+  expect(sql(config, 'DO 1;')).toContain('denied');
+  sql(next, 'DELETE FROM ticks;');
+  await expect
+    .poll(() => sql(next, 'SELECT 1 FROM ticks LIMIT 1;'), { timeout: 30_000, interval: 500 })
+    .toBe('1');
+  expect(sql(next, `DROP EVENT tick; ${USE_ALL}`)).toBe(USED);
+  expect(sql(next, 'SHOW CREATE PROCEDURE hello;')).toContain('SELECT "name"');
+});
+
+test('a dump has everything, names no user, and loads into an add-on and with the plain client', async () => {
+  const from = await addon(
+    `${SHOP} CREATE TABLE gone (a INT) // CREATE VIEW broken AS SELECT a FROM gone // DROP TABLE gone //`,
+  );
+  const file = await dump(from.config);
+  expect(file).not.toMatch(/DEFINER=|sandbox|NO_AUTO_CREATE_USER/);
+  expect(file).toContain('-- Left out the broken view "broken"');
+  const into = await addon('CREATE TABLE extra (a INT); CREATE VIEW stale AS SELECT 1;');
+  expect(await load(into.config, gzipSync(file))).toEqual([
+    'Dropped the tables that the dump lacks: "extra"',
+  ]);
+  expect(await provider.count(into.config, signal)).toEqual({ customers: 2, orders: 2, 'lo`g \\': 0 });
+  expect(await provider.bytes(into.uuid, signal)).toBeGreaterThan(30_000);
+  expect(sql(into.config, 'SELECT * FROM stale;')).toContain("doesn't exist");
+  const plain = await addon(file);
+  for (const { config } of [into, plain]) expect(sql(config, USE_ALL)).toBe(USED);
+  // Again, over its own objects and keys.
+  await load(into.config, file);
+  expect(sql(into.config, USE_ALL)).toBe(USED);
+  expect(sql(into.config, 'INSERT INTO orders (customer) VALUES (9);')).toContain('foreign key');
+  expect(leftovers()).toBe('');
+});
+
+test('sequences and the history of versioned tables survive a dump', async () => {
+  const from =
+    await addon(`CREATE SEQUENCE s; CREATE TABLE t (id INT DEFAULT NEXTVAL(s), a INT) WITH SYSTEM VERSIONING;
+    INSERT INTO t (a) VALUES (1); UPDATE t SET a = 2;`);
+  const into = await addon();
+  const file = await dump(from.config);
+  for (const _ of [1, 2]) await load(into.config, file, { beforeChange: async () => {} });
+  expect(
+    sql(into.config, 'INSERT INTO t (a) VALUES (3); SELECT id > 1, a FROM t FOR SYSTEM_TIME ALL ORDER BY a;'),
+  ).toBe('0\t1\n0\t2\n1\t3');
+});
+
+test('a slow download shows one instant of InnoDB and MyISAM, and holds no writer', async () => {
+  const { config } = await addon(`CREATE TABLE a (n INT, filler TEXT); CREATE TABLE z (n INT) ENGINE=MyISAM;
+    INSERT INTO a SELECT seq, REPEAT('x', 1000) FROM seq_1_to_5000;`);
+  const unread = await provider.dump(config, signal);
+  expect(
+    sql(
+      config,
+      'SET lock_wait_timeout = 5; INSERT INTO z VALUES (424242); INSERT INTO a (n) VALUES (424242);',
+    ),
+  ).toBe('');
+  expect(await text(unread)).not.toContain('424242');
+});
+
+test.for(['mysql-8.4.sql', 'phpmyadmin.sql'])('%s loads', async (name) => {
+  const { config } = await addon();
+  await load(config, readFileSync(join(import.meta.dirname, '../../fixtures/mysql', name)));
+  expect(Object.values(await provider.count(config, signal)).some((rows) => rows > 0)).toBe(true);
+});
+
+test('a dump that fails changes nothing, and the error names its line', async () => {
+  const { config, database } = await addon(SHOP);
+  const beforeChange = vi.fn(async () => {});
+  const mark = join(service.home, 'mark');
+  const start =
+    '-- A comment\nCREATE TABLE customers (id INT PRIMARY KEY);\n\nINSERT INTO customers VALUES (7);\n-- Another\n';
+  const failure = (rest: string) =>
+    load(config, start + rest, { resets: true, beforeChange }).then(String, String);
+  expect(await failure('INSERT INTO customers VALUES (7);\n')).toContain("line 6: Duplicate entry '7'");
+  expect(await failure('INSERT INTO missing VALUES (7);\n')).toContain(
+    "line 6: Table 'missing' doesn't exist",
+  );
+  for (const line of [
+    `\\! touch ${mark}\n`,
+    `system touch ${mark}\n;`,
+    `tee ${mark}\n;`,
+    `LOAD DATA LOCAL INFILE '${import.meta.filename}' INTO TABLE customers;`,
+    `DELETE FROM ${database}.orders;`,
+  ])
+    expect(await failure(line)).toMatch(/line 6/i);
+  const own = await dump(config);
+  await expect(load(config, own.slice(0, own.indexOf('SET NAMES utf8mb4;\nSET @kith')))).rejects.toThrow(
+    'cut off',
+  );
+  expect([existsSync(mark), beforeChange.mock.calls.length, leftovers()]).toEqual([false, 0, '']);
+  const refuse = () => Promise.reject(new Error('No room'));
+  await expect(load(config, start, { resets: true, beforeChange: refuse })).rejects.toThrow('No room');
+  expect(sql(config, USE_ALL)).toBe(USED);
+});
+
+test('a foreign dump drops no table and no rows without consent', async () => {
+  const { config } = await addon(SHOP);
+  const bare = 'CREATE TABLE customers (id INT PRIMARY KEY);\n';
+  await expect(load(config, `${bare}INSERT INTO customers VALUES (7);`)).rejects.toMatchObject({
+    code: 'confirmation_required',
+    message: expect.stringContaining('"orders"'),
+  });
+  await expect(load(config, bare, { resets: false })).rejects.toThrow('has no rows');
+  await expect(load(config, 'SET @a = 1;', { resets: true })).rejects.toThrow(/no tables/i);
+  expect(sql(config, USE_ALL)).toBe(USED);
+});
+
+test.for(['customers', 'orders'])(
+  '%s alone comes back, with its triggers and the keys from and to it',
+  async (table) => {
+    const { config } = await addon(SHOP);
+    const file = await dump(config);
+    sql(config, "UPDATE customers SET name = 'new' WHERE id = 2; INSERT INTO orders (customer) VALUES (2);");
+    await load(config, file, { resets: false, tables: [table] });
+    const state = 'SELECT name FROM customers WHERE id = 2; SELECT COUNT(*) FROM orders;';
+    expect(sql(config, state)).toBe(table === 'orders' ? 'new\n2' : 'Bo\n3');
+    expect(sql(config, 'INSERT INTO orders (customer) VALUES (9);')).toContain('foreign key');
+    expect(sql(config, 'INSERT INTO orders (customer) VALUES (1); SELECT COUNT(*) FROM `lo``g \\`;')).toBe(
+      '2',
+    );
+    expect(sql(config, 'DELETE FROM customers; SELECT COUNT(*) FROM orders;')).toBe('0');
+  },
+);
+
+test('writers wait while the present data is saved, and an open transaction does not stop the load', async () => {
+  const { config } = await addon(SHOP);
+  const file = await dump(config);
+  using _ = await session(config, 'BEGIN; INSERT INTO customers (id) VALUES (3);');
+  const seen: string[] = [];
+  await load(config, file, {
+    async beforeChange() {
+      seen.push(
+        sql(config, 'SET lock_wait_timeout = 1; SELECT COUNT(*) FROM customers; DELETE FROM orders;'),
+      );
+      seen.push(await dump(config));
+      seen.push(await load(config, file).then(String, String));
+    },
+  });
+  expect(seen).toEqual([
+    expect.stringMatching(/^2\nERROR 1205/),
+    expect.stringContaining('Zoë'),
+    expect.stringContaining('Another restore'),
+  ]);
+  expect(sql(config, USE_ALL)).toBe(USED);
+});
+
+test('a repeat removes what an interrupted load has left', async () => {
+  const { config, database } = await addon(SHOP);
+  const file = await dump(config);
+  const { loaded, replaced, user } = scratchOf(database);
+  const interrupted = `CREATE DATABASE ${loaded}; CREATE DATABASE ${replaced}; CREATE USER ${user};
+    RENAME TABLE ${database}.customers TO ${replaced}.customers;`;
+  expect(sql(admin, interrupted)).toBe('');
+  await load(config, file, { resets: false, tables: ['customers'] });
+  expect([sql(config, USE_ALL), leftovers()]).toEqual([USED, '']);
+});
+
+test('the last dump locks the app out, revive lets it in, and deprovision leaves nothing', async () => {
+  const { uuid, config, database } = await addon(SHOP);
+  expect(await text((await provider.lastDump({ uuid }, signal))!)).toContain('Zoë');
+  expect(sql(config, 'DO 1;')).toContain('denied');
+  await provider.revive({ uuid, plan: 'mini', config }, signal);
+  expect(sql(config, USE_ALL)).toBe(USED);
+  await provider.lockOut([uuid], signal);
+  expect(sql(config, 'DO 1;')).toContain('denied');
+  for (const _ of [1, 2]) await provider.deprovision({ uuid }, signal);
+  expect(
+    sql(admin, `SHOW DATABASES LIKE '${database}'; SELECT 1 FROM mysql.user WHERE user LIKE '${database}%';`),
+  ).toBe('');
+  expect(await provider.lastDump({ uuid }, signal)).toBeNull();
+});
