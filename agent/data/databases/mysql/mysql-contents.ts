@@ -26,10 +26,10 @@ export async function readContents(
   const ask = (sql: string): Promise<Rows> => session.query(sql, signal);
   await ask(`USE ${quoteName(database)};`);
   const tables = await readTables(session, database, signal);
-  // The server describes a view that it cannot open with the error, in place of the comment "VIEW".
-  const broken = await ask(`SELECT table_name FROM information_schema.tables
-    WHERE table_schema = ${schema} AND table_type = 'VIEW' AND table_comment <> 'VIEW';`);
-  const brokenViews = broken.map(([name = '']) => name);
+  // Asking for the rows makes the server open each view. If it cannot, the error replaces the comment "VIEW".
+  const opened = await ask(`SELECT table_name, table_comment, table_rows FROM information_schema.tables
+    WHERE table_schema = ${schema} AND table_type = 'VIEW';`);
+  const brokenViews = opened.flatMap(([name = '', comment]) => (comment === 'VIEW' ? [] : name));
   const views = (
     await ask(
       `SELECT table_name, view_definition FROM information_schema.views WHERE table_schema = ${schema};`,

@@ -54,6 +54,8 @@ async function* dumpChunks(
     ...DUMP,
     locksItself ? '--lock-tables' : '--single-transaction',
     ...(tables.some(({ type }) => type === 'SYSTEM VERSIONED') ? ['--loose-dump-history'] : []),
+    // A table's lock would keep the load from the sequence in its default.
+    ...(tables.some(({ type }) => type === 'SEQUENCE') ? ['--skip-add-locks'] : []),
     ...views.map((view) => `--ignore-table=${database}.${view}`),
     '--',
     database,

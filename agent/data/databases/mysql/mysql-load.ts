@@ -155,6 +155,7 @@ async function swapIn(job: Job, present: Contents, loaded: Contents, swap: Swap)
     login: job.owner,
     args: [`--database=${database}`],
   });
+  const defaults = await sequenceDefaults(job);
   const unmovable = loaded.objects.filter(({ type }) => type === 'TRIGGER' || type === 'EVENT');
   await admin.query(
     `USE ${scratch.loaded};\n${unmovable.map(dropSql).join('')}USE ${quoteName(database)};`,
@@ -179,7 +180,7 @@ async function swapIn(job: Job, present: Contents, loaded: Contents, swap: Swap)
   });
   try {
     await owner.query(
-      `${swap.droppedAfter.map(dropSql).join('')}${objectsScript(loaded.objects)}`,
+      `${defaults}${swap.droppedAfter.map(dropSql).join('')}${objectsScript(loaded.objects)}`,
       finishing,
     );
     await repointKeys(admin, scratch, finishing);
@@ -190,6 +191,21 @@ async function swapIn(job: Job, present: Contents, loaded: Contents, swap: Swap)
       { hint: 'Repeat the restore', cause },
     );
   }
+}
+
+/** A column's default names its sequence together with the database. Returns the SQL that mends that after the swap. */
+async function sequenceDefaults({ admin, scratch: { loaded }, signal }: Job): Promise<string> {
+  const qualifier = `${quoteName(loaded)}.`;
+  const columns = await admin.query(
+    `SELECT table_name, column_name, column_default FROM information_schema.columns
+     WHERE table_schema = '${loaded}' AND INSTR(column_default, '${qualifier}');`,
+    signal,
+  );
+  const mended = columns.map(
+    ([table = '', column = '', value = '']) =>
+      `ALTER TABLE ${quoteName(table)} ALTER ${quoteName(column)} SET DEFAULT (${value.replaceAll(qualifier, '')});\n`,
+  );
+  return mended.join('');
 }
 
 /** Leaves the writers held. */
