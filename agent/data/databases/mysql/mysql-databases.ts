@@ -187,7 +187,7 @@ export class MysqlDatabases {
 }
 
 /** The connection stays inside the dyno, so it needs no encryption. */
-function toolsIn(dyno: ServerDyno, admin: MysqlLogin): MysqlTools {
+export function toolsIn(dyno: ServerDyno, admin: MysqlLogin): MysqlTools {
   const connect = ({ user }: MysqlLogin): readonly string[] => [
     '--no-defaults',
     '--protocol=tcp',
@@ -209,12 +209,12 @@ function toolsIn(dyno: ServerDyno, admin: MysqlLogin): MysqlTools {
 }
 
 /** Sends only the password's hash, so that no log or error can show the password. */
-function openSql(user: string, password: string): string {
+export function openSql(user: string, password: string): string {
   const hashed = hash('sha1', hash('sha1', password, 'buffer')).toUpperCase();
   return `ALTER USER ${user} IDENTIFIED BY PASSWORD '*${hashed}' ACCOUNT UNLOCK;\n`;
 }
 
-function closeSql(users: readonly string[]): string {
+export function closeSql(users: readonly string[]): string {
   return users.map((user) => `ALTER USER IF EXISTS ${user} ${LOCKED}; KILL USER ${user};\n`).join('');
 }
 
@@ -224,7 +224,7 @@ function limitSql(uuid: AddonId, plan: string): string {
   return `ALTER USER ${rolesOf(uuid).logins.join(', ')} WITH MAX_USER_CONNECTIONS ${limit};\n`;
 }
 
-function loginOf({ username, password }: URL): MysqlLogin {
+export function loginOf({ username, password }: URL): MysqlLogin {
   return { user: decodeURIComponent(username), password: decodeURIComponent(password) };
 }
 
