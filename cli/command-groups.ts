@@ -494,8 +494,19 @@ export const GROUPS: CommandGroups = {
         'pg:killall': 'close all connections of a PostgreSQL add-on',
         'pg:upgrade': 'upgrade the PostgreSQL server to a new major version',
         'pg:credentials:rotate': 'rotate the credentials of a PostgreSQL add-on',
-        'pg:backups:download': 'back up a PostgreSQL add-on now, into a file',
-        'pg:backups:restore': 'restore a PostgreSQL add-on from a dump',
+        'pg:backups:download': 'back up a PostgreSQL database now, into a file',
+        'pg:backups:restore': 'restore a PostgreSQL database or table from a dump',
+      },
+    },
+    {
+      title: 'MySQL',
+      page: 'data/mysql.md',
+      commands: {
+        'mysql:info': 'show a MySQL add-on',
+        'mysql:cli': 'open a shell on a MySQL database',
+        'mysql:credentials:rotate': 'rotate the credentials of a MySQL add-on',
+        'mysql:backups:download': 'back up a MySQL database now, into a file',
+        'mysql:backups:restore': 'restore a MySQL database or table from a dump',
       },
     },
     {

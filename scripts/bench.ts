@@ -7,6 +7,7 @@ import { benchFailoverSilent } from './bench/failover-silent.ts';
 import { benchHome } from './bench/home/home.ts';
 import { benchIdle } from './bench/idle.ts';
 import { benchLibrary, type LibrarySizes } from './bench/library/library.ts';
+import { benchMysqlDump } from './bench/mysql-dump.ts';
 import { watchOtherWork, whyNotQuiet } from './bench/other-work.ts';
 import { benchPorts } from './bench/ports.ts';
 import { benchBodies } from './bench/router/bodies/bodies.ts';
@@ -60,6 +61,7 @@ const BENCHES: Readonly<Record<string, (options: Options) => Promise<Finding>>> 
   wake: benchWake,
   idle: benchIdle,
   ports: benchPorts,
+  'mysql-dump': benchMysqlDump,
   sites: benchSites,
   'scale-logs': benchScaleLogs,
   'scale-search': benchScaleSearch,

@@ -16,7 +16,7 @@ import {
   mustTakeOnly,
   restoreOther,
 } from '../lib/data/other-copies.ts';
-import { LOAD_FLAGS, loadFields, mustSuitLoad } from '../lib/data/databases/load-flags.ts';
+import { LOAD_FLAGS, loadFields, mustKnowTables, mustSuitLoad } from '../lib/data/databases/load-flags.ts';
 import { untilTrashed } from '../lib/data/ended-data.ts';
 
 export default defineCommand({
@@ -61,6 +61,7 @@ export default defineCommand({
     const backup = await findAnyCopy(api, args.backup);
     const isDump = isOther(backup) ? backup.kind === 'dump' : backup.type === 'database';
     mustSuitLoad(flags, isDump && (backup.kind !== 'trash' || into !== null));
+    await mustKnowTables(api, flags);
     if (isOther(backup)) return restoreOther(context, backup, flags);
     const { path } = flags;
     const url = `${copyPath(backup)}/restore` as const;

@@ -272,7 +272,7 @@ test('providers:set reads its value from stdin and rejects it as an argument', a
 test('providers:run rejects unsupported providers and shows a refusal', async () => {
   const { api, env } = await stub();
   const unknown = await runKith(['providers:run', 'acme-redis'], { env });
-  expect(unknown.stderr).toContain('Supported providers: kith-postgresql and kith-redis');
+  expect(unknown.stderr).toContain('Supported providers: kith-postgresql, kith-redis, kith-mysql');
   const refusal = { id: 'setup_failed', message: 'It has a server' };
   api.refuse('POST /kith/providers/kith-redis/actions/set-up', 422, refusal);
   const named = await runKith(['providers:run', 'kith-redis'], { env });
@@ -298,7 +298,7 @@ test('an interrupted dump leaves no file, and a complete one is readable only by
 });
 
 test('a restore by id asks for a reset only if a flag does', () => {
-  const none = { reset: false, 'keep-others': false, 'no-trash': false };
+  const none = { reset: false, 'keep-others': false, 'no-trash': false, table: [] };
   const resets = [none, { ...none, reset: true }, { ...none, 'keep-others': true }].map(
     (flags) => loadFields(flags).reset,
   );

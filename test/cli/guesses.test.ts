@@ -127,7 +127,7 @@ describe('with a cluster', () => {
     ['letsencrypt:enable shop', 127, 'certs:auto:enable -a shop'],
     ['domains:add shop a.example', 2, 'domains:add a.example -a shop'],
     ['config set KEY=hunter2 -a shop', 2, 'config:set KEY=VALUE -a shop'],
-    ['mysql:create db', 127, 'addons:create kith-mysql'],
+    ['mysql:create db', 127, 'addons:create kith-mysql -a APP'],
     ['mongo:create db', 127, 'help docs/data/addons.md#other-servers'],
     ['scale shop=5', 2, 'ps:scale web=5 -a shop'],
     ['scale deployment/shop --replicas=0', 2, 'ps:scale web=0 -a shop'],

@@ -233,7 +233,7 @@ export const JSON_LINES: readonly string[] = [
  * The tests that have these things, and `test/cli/json.test.ts`, parse the JSON of the latter.
  */
 export const WITHOUT_JSON: Readonly<Record<string, readonly string[]>> = {
-  'prints the output of another program': ['run', 'ps:exec', 'pg:psql', 'redis:cli', 'heroku'],
+  'prints the output of another program': ['run', 'ps:exec', 'pg:psql', 'mysql:cli', 'redis:cli', 'heroku'],
   'is read by git or a shell': ['git:credentials', 'git:transport', 'completion'],
   'prints a help page': ['help'],
   'needs another agent': ['agent', 'join', 'peers:drain', 'peers:remove', 'exposed:dismiss'],
@@ -287,6 +287,10 @@ export const WITHOUT_JSON: Readonly<Record<string, readonly string[]>> = {
     'pg:history:set',
     'pg:history:destroy',
     'pg:backups:restore',
+    'mysql:info',
+    'mysql:credentials:rotate',
+    'mysql:backups:download',
+    'mysql:backups:restore',
     'redis:info',
     'redis:maxmemory',
     'redis:separate',

@@ -32,6 +32,6 @@ test('work at a site gets no token, git remote or Compose run, also for another 
 
 test("a site cannot choose the name of a dump's file", () => {
   const addon = { id: '../latest', name: 'latest' };
-  expect(dumpNameAtSite(addon, undefined)).toMatch(/^kith-postgresql-[a-z]+-\d{5}$/);
-  expect(dumpNameAtSite(addon, 'latest')).toBe('latest');
+  expect(dumpNameAtSite(addon, undefined, 'kith-postgresql')).toMatch(/^kith-postgresql-[a-z]+-\d{5}$/);
+  expect(dumpNameAtSite(addon, 'latest', 'kith-postgresql')).toBe('latest');
 });

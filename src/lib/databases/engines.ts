@@ -12,6 +12,8 @@ export type ServerKind = {
   readonly topic: string;
   /** The command that opens its shell. */
   readonly shellCommand: string;
+  /** Whether every app's stack has that shell's program. Otherwise only the server's slug has it. */
+  readonly hasShellInStack: boolean;
   /** The add-on's var that holds its URL. */
   readonly configVar: string;
   readonly urlScheme: string;
@@ -49,6 +51,7 @@ export const ENGINES = {
     provider: 'kith-postgresql',
     topic: 'pg',
     shellCommand: 'pg:psql',
+    hasShellInStack: true,
     configVar: 'DATABASE_URL',
     urlScheme: 'postgres',
     adminPath: '/postgres',
@@ -68,6 +71,7 @@ export const ENGINES = {
     provider: 'kith-redis',
     topic: 'redis',
     shellCommand: 'redis:cli',
+    hasShellInStack: true,
     configVar: 'REDIS_URL',
     urlScheme: 'redis',
     adminPath: '',
@@ -87,6 +91,7 @@ export const ENGINES = {
     provider: 'kith-mysql',
     topic: 'mysql',
     shellCommand: 'mysql:cli',
+    hasShellInStack: false,
     configVar: 'DATABASE_URL',
     urlScheme: 'mysql',
     adminPath: '',

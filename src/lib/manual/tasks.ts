@@ -508,6 +508,30 @@ const DATA: readonly Task[] = [
     page: 'data/redis.md',
   },
   {
+    typed: 'mysql|mariadb connect|enter|shell|console|client|query, wp database cli|query',
+    flags: { 'mysql:cli': '-e= --execute=' },
+    flag: '--command',
+    advice: "To open an app's MySQL database, run `kith mysql:cli -a APP`",
+    page: 'data/mysql.md#query',
+  },
+  {
+    typed: 'mysql|mariadb export|dump|pull|backup, mysqldump|mariadb-dump, wp database export',
+    advice: 'To get a new dump, run `kith mysql:backups:download -a APP`',
+    page: 'data/mysql.md#dumps',
+  },
+  {
+    typed: 'mysql|mariadb import|restore|load|push, mysqlimport, wp database import',
+    asked: 'phpmyadmin|adminer import|load|dump',
+    advice: 'To load a dump, run `kith mysql:backups:restore FILE -a APP`',
+    page: 'data/mysql.md#load-a-dump',
+  },
+  {
+    typed: 'mysql|mariadb copy|clone',
+    advice:
+      'Run `kith mysql:backups:download -a SOURCE -o FILE`, and then `kith mysql:backups:restore FILE -a TARGET`',
+    page: 'data/mysql.md#dumps',
+  },
+  {
     typed: 'postgresql|database export|dump|pull, pg backups capture|url, dump|pg_dump',
     advice: 'To get a new dump, run `kith pg:backups:download -a APP`',
     page: 'data/postgresql.md#dumps',

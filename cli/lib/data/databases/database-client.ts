@@ -7,7 +7,7 @@ import { runClient } from '../../dynos/run/run-client.ts';
 import { terminalOf } from '../../line/terminal.ts';
 import { shellQuote } from '../../../../src/lib/text/shell-quote.ts';
 
-/** An invocation of `psql` or `redis-cli`. The password goes in `env`, which process listings do not show. */
+/** An invocation of `psql`, `mariadb` or `redis-cli`. The password goes in `env`, which process listings do not show. */
 export type DatabaseClient = {
   readonly addon: string;
   readonly program: string;

@@ -12,7 +12,7 @@ import { postgresFacts, readActivity, showStatements } from './postgres-facts.ts
 
 const ARGS = { addon: { is: 'optional', summary: 'add-on name or attachment name' } } as const;
 
-/** Defines `pg:info` and `redis:info`, which show an add-on and its address without the password. */
+/** Defines `pg:info` and its twins, which show an add-on and its address without the password. */
 export function infoCommand(kind: ServerKind): Command {
   return defineCommand({
     ofApp: true,
@@ -60,7 +60,7 @@ export function infoCommand(kind: ServerKind): Command {
   });
 }
 
-/** Defines `pg:credentials:rotate` and `redis:credentials:rotate`. */
+/** Defines `pg:credentials:rotate` and its twins. */
 export function rotateCommand(kind: ServerKind): Command {
   return defineCommand({
     ofApp: true,

@@ -2,31 +2,75 @@ import type { ServerKind } from '../../../../src/lib/databases/engines.ts';
 import type { AddonResource } from '../../../../src/api/addons/addon.ts';
 import { CliError, UsageError } from '../../line/cli-error.ts';
 import type { Client } from '../../api/client.ts';
+import type { ImageServerResource } from '../../../../src/api/data/image-server.ts';
+import { orAbsent } from '../../api/or-absent.ts';
 import { findAddon } from '../addons.ts';
 import type { Context } from '../../line/context.ts';
 
 /** Generous, because dump times are unpredictable. Peers abort stalled transfers themselves. */
 export const DUMP_MS = 6 * 3_600_000;
 
+/** An add-on, or a server that the app runs from an image. */
+export type DatabasePlace =
+  | { readonly tag: 'addon'; readonly addon: AddonResource }
+  | { readonly tag: 'image'; readonly app: string; readonly server: ImageServerResource };
+
+type Finding = Pick<Context, 'api' | 'app'>;
+
 /** The named add-on, or the app's only add-on of this service if no name is given. */
 export async function findDatabase(
-  context: Pick<Context, 'api' | 'app'>,
+  context: Finding,
   { provider: service }: ServerKind,
   name: string | undefined,
 ): Promise<AddonResource> {
   const { api } = context;
   const owner = await context.app();
   if (name !== undefined) return mustBeOf(service, await findAddon(api, name, owner));
-  const all = await api.get(`/apps/${encodeURIComponent(owner)}/addons`);
-  const [only, ...others] = all.filter((addon) => addon.addon_service.name === service);
-  if (only === undefined) {
-    throw new CliError(`"${owner}" has no ${service} add-on`, {
-      hint: `Create one with \`kith addons:create ${service} -a ${owner}\``,
-    });
+  const only = await onlyAddon(api, owner, service);
+  if (only === null) throw noAddon(owner, service);
+  return only;
+}
+
+/** Like `findDatabase`, but the app may also run the server itself. `name` can then be its process type. */
+export async function findPlace(
+  context: Finding,
+  kind: ServerKind,
+  name: string | undefined,
+): Promise<DatabasePlace> {
+  const { api } = context;
+  const app = await context.app();
+  const addon = name === undefined ? await onlyAddon(api, app, kind.provider) : null;
+  if (addon !== null) return { tag: 'addon', addon };
+  const all = (await orAbsent(api.get(`/kith/apps/${encodeURIComponent(app)}/database-servers`))) ?? [];
+  const servers = all.filter(
+    (each) => each.engine === kind.engine && each.process_type === (name ?? each.process_type),
+  );
+  const [server] = servers;
+  if (servers.length > 1) {
+    const types = servers.map((each) => each.process_type).join(' or ');
+    throw new UsageError(`"${app}" runs several ${kind.title} servers`, `Specify one: ${types}`);
   }
-  if (others.length === 0) return only;
-  const names = [only, ...others].map((addon) => labelOf(addon, owner)).join(' or ');
+  if (server !== undefined) return { tag: 'image', app, server };
+  if (name !== undefined) return { tag: 'addon', addon: await findDatabase(context, kind, name) };
+  throw noAddon(
+    app,
+    kind.provider,
+    ". If its database runs from an image, name that server's app from `kith apps`",
+  );
+}
+
+async function onlyAddon(api: Client, owner: string, service: string): Promise<AddonResource | null> {
+  const all = await api.get(`/apps/${encodeURIComponent(owner)}/addons`);
+  const found = all.filter((addon) => addon.addon_service.name === service);
+  if (found.length <= 1) return found[0] ?? null;
+  const names = found.map((addon) => labelOf(addon, owner)).join(' or ');
   throw new UsageError(`"${owner}" has several ${service} add-ons`, `Specify one: ${names}`);
+}
+
+function noAddon(owner: string, service: string, more: string = ''): CliError {
+  return new CliError(`"${owner}" has no ${service} add-on`, {
+    hint: `Create one with \`kith addons:create ${service} -a ${owner}\`${more}`,
+  });
 }
 
 /** The add-on's connection URL, including the password. */

@@ -1,5 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
+import { PlatformError } from '../../../../src/errors.ts';
 import { CliError } from '../../line/cli-error.ts';
 import { fileError } from '../../line/file-error.ts';
 
@@ -28,6 +29,12 @@ export async function mustHaveFormat(
   if (found === wanted) return;
   const expected = wanted === 'sql' ? 'a file of SQL' : "a dump in PostgreSQL's custom format";
   throw new CliError(`"${name}" is not ${expected}`, { hint: HINTS[found], exit });
+}
+
+/** For what the reader of MySQL's dumps throws. */
+export function dumpError(path: string, error: unknown): CliError {
+  if (!(error instanceof PlatformError)) return fileError(path, error);
+  return new CliError(error.message, { hint: `Nothing was changed. ${error.hint ?? ''}`, cause: error });
 }
 
 function formatOf(head: Buffer): DumpFormat {

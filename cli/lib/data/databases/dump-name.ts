@@ -5,6 +5,7 @@ import type { AddonId } from '../../../../src/ids.ts';
 export function dumpNameAtSite(
   { id, name }: { readonly id: string; readonly name: string },
   typed: string | undefined,
+  service: string,
 ): string {
-  return name === typed ? name : addonNameOf('kith-postgresql', id as AddonId);
+  return name === typed ? name : addonNameOf(service, id as AddonId);
 }

@@ -17,10 +17,21 @@ export const HELD_BYTES_MAX = 32 * 2 ** 20;
 const LOOK_BYTES = 512;
 const BUFFER_BYTES = 2 * 2 ** 20;
 
-const [NEWLINE, SPACE, BANG, DOUBLE_QUOTE, HASH, QUOTE, STAR, DASH, SLASH] = [
-  10, 32, 33, 34, 35, 39, 42, 45, 47,
-];
-const [UPPER_I, UPPER_M, UPPER_N, BACKSLASH, BACKTICK] = [73, 77, 78, 92, 96];
+const NEWLINE = 10;
+const SPACE = 32;
+const BANG = 33;
+const DOUBLE_QUOTE = 34;
+const HASH = 35;
+const QUOTE = 39;
+const STAR = 42;
+const DASH = 45;
+const SLASH = 47;
+/** An INSERT begins with it, and no comment or command does. */
+const UPPER_I = 73;
+const UPPER_M = 77;
+const UPPER_N = 78;
+const BACKSLASH = 92;
+const BACKTICK = 96;
 const SPECIAL = new Uint8Array(256);
 for (const byte of [NEWLINE, DOUBLE_QUOTE, HASH, QUOTE, DASH, SLASH, BACKSLASH, BACKTICK]) SPECIAL[byte] = 1;
 
@@ -45,6 +56,7 @@ export class StatementSplitter {
   readonly #heldBytesMax: number;
   /** Pieces point into it, so it is only ever appended to. */
   #buffer = Buffer.alloc(0);
+  #view: DataView = new DataView(new ArrayBuffer(0));
   #length = 0;
   #at = 0;
   /** Where the statement's bytes begin that no piece has yet, or -1 between statements. */
@@ -86,6 +98,7 @@ export class StatementSplitter {
     const buffer = Buffer.alloc(Math.max(BUFFER_BYTES, 2 * kept + bytes));
     this.#buffer.copy(buffer, 0, from, this.#length);
     [this.#buffer, this.#length, this.#at] = [buffer, kept, this.#at - from];
+    this.#view = new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
     if (this.#start >= 0) this.#start = 0;
   }
 
@@ -98,15 +111,17 @@ export class StatementSplitter {
   }
 
   #readGap(): void {
-    const [data, at, line] = [this.#buffer, this.#at, this.line];
-    const byte = data[at] ?? 0;
+    const at = this.#at;
+    const byte = this.#buffer[at] ?? 0;
     if (byte === SPACE || (byte >= 9 && byte <= 13)) {
       this.#at += 1;
       if (byte === NEWLINE) this.line += 1;
     } else if (this.#isDelimiterAt(at)) {
       this.#at += this.delimiter.length;
     } else if (byte === UPPER_I || !this.#readsLine(this.#lineAt(at))) {
-      [this.#start, this.#startLine, this.#statementLine] = [at, line, line];
+      this.#start = at;
+      this.#startLine = this.line;
+      this.#statementLine = this.line;
     }
   }
 
@@ -156,13 +171,15 @@ export class StatementSplitter {
   /** Nearly all bytes of a dump pass through this loop. It returns at a comment, or at the statement's end. */
   #readStatement(limit: number): void {
     const data = this.#buffer;
+    const view = this.#view;
     const delimiter = this.delimiter.charCodeAt(0);
     let at = this.#at;
     let quote = this.#closer;
     while (at < limit) {
       if (quote !== 0) {
-        let byte = 0;
-        while (at < limit && (byte = data[at++] ?? 0) !== quote && byte !== BACKSLASH && byte !== NEWLINE);
+        at = endOfText(view, at, limit, quote);
+        if (at === limit) break;
+        const byte = data[at++];
         if (byte === quote) quote = 0;
         else if (byte === NEWLINE) this.line += 1;
         else if (byte === BACKSLASH && quote !== BACKTICK && this.hasEscapes && data[at] !== NEWLINE) at += 1;
@@ -170,7 +187,8 @@ export class StatementSplitter {
       }
       const byte = data[at++] ?? 0;
       if (byte === delimiter && this.#isDelimiterAt(at - 1)) {
-        [this.#at, this.#closer] = [at - 1 + this.delimiter.length, 0];
+        this.#at = at - 1 + this.delimiter.length;
+        this.#closer = 0;
         return this.#pass(true);
       }
       if (SPECIAL[byte] === 0) continue;
@@ -182,7 +200,8 @@ export class StatementSplitter {
         return;
       }
     }
-    [this.#at, this.#closer] = [at, quote];
+    this.#at = at;
+    this.#closer = quote;
   }
 
   /** Outside a string, only `\N` is SQL. */
@@ -195,7 +214,8 @@ export class StatementSplitter {
   }
 
   #pass(isEnd: boolean): void {
-    const [bytes, line] = [this.#buffer.subarray(this.#start, this.#at), this.#startLine];
+    const bytes = this.#buffer.subarray(this.#start, this.#at);
+    const line = this.#startLine;
     const piece: Piece = this.#isContinued
       ? { tag: 'more', bytes, line }
       : { tag: 'statement', bytes, isWhole: isEnd, line };
@@ -216,6 +236,25 @@ export class StatementSplitter {
     const end = text.indexOf('\n');
     return end < 0 ? text : text.slice(0, end);
   }
+}
+
+/**
+ * The position of the next quote, backslash or newline, or else `limit`. It tests four bytes at once: `(x - 0x01010101) & ~x`
+ * sets the top bit of the first byte of `x` that is zero.
+ */
+function endOfText(view: DataView, from: number, limit: number, quote: number): number {
+  const quotes = Math.imul(quote, 0x01010101);
+  let at = from;
+  for (; at + 4 <= limit; at += 4) {
+    const word = view.getInt32(at, true);
+    const a = word ^ quotes;
+    const b = word ^ 0x5c5c5c5c;
+    const c = word ^ 0x0a0a0a0a;
+    const found = (((a - 0x01010101) & ~a) | ((b - 0x01010101) & ~b) | ((c - 0x01010101) & ~c)) & 0x80808080;
+    if (found !== 0) return at + ((31 - Math.clz32(found & -found)) >> 3);
+  }
+  while (at < limit && ![quote, BACKSLASH, NEWLINE].includes(view.getUint8(at))) at += 1;
+  return at;
 }
 
 /** A comment with a version, such as `/*!40101`, holds SQL. */
