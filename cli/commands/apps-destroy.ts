@@ -13,7 +13,7 @@ export default defineCommand({
     confirm: confirmFlag('NAME', 'app name, to confirm'),
   },
   details:
-    'For a week, `kith apps:restore NAME` brings the app back with its volumes and its PostgreSQL and Redis add-ons. Other add-ons are deleted at once.',
+    'For a week, `kith apps:restore NAME` brings the app back with its volumes and its PostgreSQL, MySQL and Redis add-ons. Other add-ons are deleted at once.',
   examples: ['kith apps:destroy blog --confirm blog'],
   async run(context) {
     const { api, screen, args, flags, world } = context;

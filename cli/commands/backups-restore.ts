@@ -18,6 +18,7 @@ import {
 } from '../lib/data/other-copies.ts';
 import { LOAD_FLAGS, loadFields, mustKnowTables, mustSuitLoad } from '../lib/data/databases/load-flags.ts';
 import { untilTrashed } from '../lib/data/ended-data.ts';
+import { serverKind } from '../../src/lib/databases/engines.ts';
 
 export default defineCommand({
   args: { backup: { is: 'required', summary: 'id from `kith backups`, or site:NAME with --deleted' } },
@@ -124,12 +125,13 @@ async function mustNotBeAddon(
     api.get(`/apps/${encodeURIComponent(app)}/addons/${encodeURIComponent(name)}`),
   );
   if (addon === null) return;
+  const kind = serverKind(addon.addon_service.name);
   throw new ApiError(
     404,
     'not_found',
     `Cannot restore a single database from ${id}: it is a copy of ${subject}`,
-    type === 'cluster' && addon.addon_service.name === 'kith-postgresql'
-      ? `Choose a backup of the database from \`kith backups -a ${app}\`. If there is none, run \`kith backups:download ${id} -o cluster.tar.age\`. On a spare host, run \`kith cluster:restore cluster.tar.age --rehearsal\` and \`kith pg:backups:download ${name} -o rows.dump -a ${app}\`. Then run \`kith pg:backups:restore rows.dump ${name} -a ${app}\` here`
+    type === 'cluster' && kind?.hasDumpBackups === true
+      ? `Choose a backup of the database from \`kith backups -a ${app}\`. If there is none, run \`kith backups:download ${id} -o cluster.tar.age\`. On a spare host, run \`kith cluster:restore cluster.tar.age --rehearsal\` and \`kith ${kind.topic}:backups:download ${name} -o rows.${kind.dumpEnding} -a ${app}\`. Then run \`kith ${kind.topic}:backups:restore rows.${kind.dumpEnding} ${name} -a ${app}\` here`
       : 'Choose another backup from `kith backups`, or restore a whole volume with --into APP/VOLUME',
   );
 }

@@ -1,9 +1,8 @@
-import { ENGINES } from '../../src/lib/databases/engines.ts';
 import { localZone } from '../../src/dynos/schedule/local-zone.ts';
 import type { BackupScheduleResource } from '../../src/api/data/backup.ts';
 import type { BodyAt } from '../../src/api/client.ts';
 import { type Fields, parseTarget, PASSPHRASE_HELP, readChangedPassphrase } from '../lib/data/backups.ts';
-import { findDatabase } from '../lib/data/databases/databases.ts';
+import { findSqlDatabase } from '../lib/data/databases/databases.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
@@ -108,6 +107,6 @@ async function subjectOf(
     throw new UsageError(
       `Expected "cluster", "database [NAME]" or "volume NAME", got "${[type, name].join(' ').trim()}"`,
     );
-  const addon = await findDatabase(context, ENGINES.postgresql, name);
+  const addon = await findSqlDatabase(context, name);
   return { type, app: addon.app.name, name: addon.id };
 }

@@ -119,6 +119,8 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'docker/{dashboard-recovery,dead-agent,folders,freezer,managed-servers,visible-mounts,volume-links}',
     'docker/{everyday,restore}',
     'heroku-cli/addons',
+    'cluster/mysql-addons',
+    'data/addons/mysql',
     'data/live-copy-engine/{crashes,file-systems,verification}',
     'data/live-copies/feeds',
     'data/services/postgresql-{collations,damage,extensions,upgrade}',

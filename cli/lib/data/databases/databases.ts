@@ -1,4 +1,4 @@
-import type { ServerKind } from '../../../../src/lib/databases/engines.ts';
+import { ENGINES, hasDumpBackups, type ServerKind } from '../../../../src/lib/databases/engines.ts';
 import type { AddonResource } from '../../../../src/api/addons/addon.ts';
 import { CliError, UsageError } from '../../line/cli-error.ts';
 import type { Client } from '../../api/client.ts';
@@ -29,6 +29,20 @@ export async function findDatabase(
   const only = await onlyAddon(api, owner, service);
   if (only === null) throw noAddon(owner, service);
   return only;
+}
+
+/** Like `findDatabase`, among the engines whose add-ons have backups of their own. */
+export async function findSqlDatabase(context: Finding, name: string | undefined): Promise<AddonResource> {
+  const { api } = context;
+  const owner = await context.app();
+  if (name !== undefined) return findAddon(api, name, owner);
+  const all = await api.get(`/apps/${encodeURIComponent(owner)}/addons`);
+  const found = all.filter((addon) => hasDumpBackups(addon.addon_service.name));
+  if (found[0] === undefined)
+    throw noAddon(owner, ENGINES.postgresql.provider, ', or the same with kith-mysql');
+  if (found.length === 1) return found[0];
+  const names = found.map((addon) => labelOf(addon, owner)).join(' or ');
+  throw new UsageError(`"${owner}" has several databases`, `Specify one: ${names}`);
 }
 
 /** Like `findDatabase`, but the app may also run the server itself. `name` can then be its process type. */
