@@ -113,6 +113,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
   ],
   data: [
     'data/addons/postgres-restore',
+    'cluster/mysql-commands',
     'browser/{data,files,protection,restore-cluster}',
     'cluster/{addons,addons-builtin,backups,copies,failover,live-copies,managed-servers,mixed-services,restic,rollback}',
     'cluster/{bucket-restore,five-years,folder-backups,late-volumes,missing-backups,old-backups,server-setup,stolen-databases,test-restores,volumes}',

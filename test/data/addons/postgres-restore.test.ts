@@ -611,3 +611,33 @@ test('edits an archive whose table of contents is only partly known', () => {
   const input = Buffer.concat([start, dump.subarray(1_500)]);
   expect(execFileSync('pg_restore', ['--file=-'], { input, encoding: 'utf8' })).toMatch(/SELECT 42;.*COPY/s);
 });
+
+test('restores single tables with their parts, and keeps all others', async () => {
+  const addon = await postgresAddon(server.url);
+  await addon.sql(`CREATE TABLE customers (id serial PRIMARY KEY, name text UNIQUE); COMMENT ON COLUMN customers.name IS 'c';
+    CREATE TABLE orders (id int GENERATED ALWAYS AS IDENTITY, customer int REFERENCES customers) PARTITION BY RANGE (id);
+    CREATE TABLE early PARTITION OF orders DEFAULT; CREATE INDEX ON orders (customer);
+    CREATE VIEW names AS SELECT name FROM customers;
+    CREATE TABLE zoo AS SELECT md5(n::text) FROM generate_series(1, 100000) n;
+    INSERT INTO customers (name) VALUES ('Ann'); INSERT INTO orders (customer) VALUES (1)`);
+  const night = await addon.dump();
+  const load = (...tables: string[]) => addon.load(Readable.from([night]), { tables });
+  const SHAPE = `SELECT (SELECT count(*) FROM pg_class WHERE oid >= 16384) AS relations,
+    (SELECT count(*) FROM pg_constraint WHERE oid >= 16384) AS keys, (SELECT count(*) FROM pg_attrdef) AS defaults,
+    col_description('customers'::regclass, 2)`;
+  const shape = await addon.sql(SHAPE);
+  const STATE =
+    'SELECT name, (SELECT count(*) FROM orders)::int AS orders, (SELECT count(*) FROM zoo)::int AS zoo FROM names';
+  await addon.sql(
+    "UPDATE customers SET name = 'lost'; INSERT INTO orders (customer) VALUES (1); TRUNCATE zoo",
+  );
+  expect(await load('customers')).toEqual([]);
+  expect(await addon.sql(STATE)).toEqual([{ name: 'Ann', orders: 2, zoo: 0 }]);
+  await addon.sql("INSERT INTO customers (name) VALUES ('Bo'); INSERT INTO orders (customer) VALUES (2)");
+  await expect(load('customers')).rejects.toThrow('foreign key');
+  await expect(load('early')).rejects.toThrow('is a partition');
+  await expect(load('order')).rejects.toThrow('no table "order"');
+  await load('public.orders', 'customers');
+  expect(await addon.sql(STATE)).toEqual([{ name: 'Ann', orders: 1, zoo: 0 }]);
+  expect(await addon.sql(SHAPE)).toEqual(shape);
+});

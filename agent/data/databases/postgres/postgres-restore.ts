@@ -19,6 +19,7 @@ import { settingsOf, SHAPE_VALUES, type Setting } from '../../../../src/data/dat
 import type { Load } from '../../../../src/interfaces/addon-provider.ts';
 import { planExtensions, type ServerExtension } from '../../../../src/data/databases/postgres-extensions.ts';
 import { localeOfDump } from '../../../../src/data/databases/postgres-locale.ts';
+import { withOnlyTables } from '../../../../src/data/databases/postgres-tables.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { adoptLocale, ANY_OBJECT } from './postgres-databases.ts';
 import { FILTERED, finishLoad, FOREIGN, PUBLISHED, type Before } from './postgres-finish-load.ts';
@@ -66,8 +67,8 @@ export async function restoreAddon(
   dump: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const { place, admin, isOwnDump } = restore;
-  const { contents, head, tail } = await openDump(dump);
+  const { place, admin, isOwnDump, tables } = restore;
+  const { contents, head, tail } = await openDump(tables === undefined ? dump : withOnlyTables(dump, tables));
   await using cleanUp = new AsyncDisposableStack();
   cleanUp.defer(async () => void (await tail[Symbol.asyncIterator]().return?.()));
   const isScript =
@@ -94,7 +95,7 @@ export async function restoreAddon(
     async (client): Promise<Survey> => (await client.query(SURVEY)).rows[0],
   );
   const isOwn = isOwnDump || isMarkedAsOwn(entries);
-  const resets = restore.resets ?? isOwn;
+  const resets = tables === undefined && (restore.resets ?? isOwn);
   if (!isOwn && contents !== null)
     await asApp.with(signal, (client) => mustFit(client, contents, survey.tables, restore.resets));
   const keepsOthers = !resets && lackedTables(entries, survey.tables).length > 0;
