@@ -2,7 +2,7 @@ import { kindOf } from '../../../../src/hosts/upgrades/finish/step-lists.ts';
 import { INSTALLATION_STEPS } from '../../../../src/hosts/upgrades/installation-steps.ts';
 import { SERVER_STEPS } from '../../../../src/hosts/upgrades/server-steps.ts';
 import { CLUSTER_SETTINGS } from '../../../../src/ledger/settings/setting-types.ts';
-import { FORMER_SETTINGS_FIELD, NEWER_STEPS } from '../../../../src/previous-release.ts';
+import { FORMER_SETTINGS_FIELD, isPreviousApi, NEWER_STEPS } from '../../../../src/previous-release.ts';
 import { orAbsent } from '../../api/or-absent.ts';
 import { CliError, UsageError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
