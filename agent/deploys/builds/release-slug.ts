@@ -43,7 +43,7 @@ export async function releaseSlug(
     before && 'onlyIfChanged' in request && request.onlyIfChanged === true
       ? currentRelease(before)
       : undefined;
-  if (running?.slug?.id === slug.id) {
+  if (running?.slug?.id === slug.id && running.slug.stack === slug.stack) {
     print(`-----> Nothing has changed since ${running.label}`);
     return running.id;
   }

@@ -1,13 +1,14 @@
+import type { DatabaseEngine } from '../../../../src/lib/databases/engines.ts';
 import { createHash } from 'node:crypto';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { AddonId } from '../../../../src/ids.ts';
-import type { Engine } from '../../../../src/ledger/volumes/roles-types.ts';
 import type { AddressHere } from '../address-here.ts';
 import { addonOf, endLogin, existing, makeLogin, rolesOf } from '../postgres/postgres-roles.ts';
 import { PostgresServer } from '../postgres/postgres-server.ts';
 import { databasesOfUsers } from '../redis/redis-databases.ts';
 import { RedisServer } from '../redis/redis-server.ts';
 import { allowUser, disable, keepUsers, usersOf } from '../redis/redis.ts';
+import type { ServerDyno } from '../server-dyno.ts';
 
 /** With older scripts, a dyno is up slightly before it has set its password. */
 const EARLY_MS = 1_000;
@@ -15,18 +16,25 @@ const EARLY_MS = 1_000;
 /** The only login that an add-on may have on a server. With `later` and `unknown`, its logins stay as they are. */
 export type Wanted = URL | 'none' | 'later' | 'unknown';
 
-type Mending = {
+export type Mending = {
   /** The administrator's. */
   readonly url: string;
   readonly here: AddressHere;
+  readonly dyno: ServerDyno;
   /** Asked just before each change, because a rotation may begin at any time. */
   readonly wanted: (addon: AddonId) => Wanted;
   readonly signal: AbortSignal;
 };
 
+const MENDERS: Readonly<Record<DatabaseEngine, (mending: Mending) => Promise<void>>> = {
+  postgresql: mendRoles,
+  redis: mendUsers,
+  mysql: async (mending) => (await import('./mend-mysql-users.ts')).mendMysqlUsers(mending),
+};
+
 /** Gives each add-on on a server its wanted login, and ends its other logins and their sessions. Changes no data. */
-export function mendLogins(engine: Engine, mending: Mending): Promise<void> {
-  return engine === 'postgresql' ? mendRoles(mending) : mendUsers(mending);
+export function mendLogins(engine: DatabaseEngine, mending: Mending): Promise<void> {
+  return MENDERS[engine](mending);
 }
 
 /**

@@ -43,6 +43,7 @@ import type { AddressHere } from '../address-here.ts';
 import { secretMaker } from '../secret-maker.ts';
 import { PostgresServer } from '../postgres/postgres-server.ts';
 import { endEarlySessions, mendLogins, type Wanted } from './mend-logins.ts';
+import { startInServer } from '../server-dyno.ts';
 
 const MEND_MS = 120_000;
 
@@ -192,6 +193,7 @@ class PasswordWorker {
     await mendLogins(kind.engine, {
       url: this.#adminUrl(server),
       here: this.#parts.here,
+      dyno: { start: (...program) => startInServer(this.#parts.localPeer, app.id, program) },
       wanted,
       signal,
     });

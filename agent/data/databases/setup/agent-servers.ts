@@ -35,7 +35,7 @@ import { actorOf } from '../../../../src/ledger/access/permissions.ts';
 import type { Addon } from '../../../../src/ledger/addons/addon-types.ts';
 import type { App } from '../../../../src/ledger/apps/app-types.ts';
 import type { UserEmail } from '../../../../src/ledger/values.ts';
-import { LedgerSite, type SetupJob, type SiteParts } from './ledger-site.ts';
+import { LedgerSite, type SiteParts } from './ledger-site.ts';
 import { packScripts } from './pack-scripts.ts';
 import { ScriptReader, type ReaderParts } from './script-reader.ts';
 import type { Server } from '../../../../src/api/servers/server-status.ts';
@@ -143,7 +143,7 @@ export class AgentServers implements Servers {
   }
 
   /** Builds this agent's scripts for a server, even if it has this version. */
-  async redeploy(app: App, options: Pick<SetupJob, 'onlyIfChanged'> = {}): Promise<void> {
+  async redeploy(app: App): Promise<void> {
     const kind = this.#kindOf(app);
     if (kind === null) return;
     const version = await scriptsVersion(kind.engine);
@@ -154,7 +154,6 @@ export class AgentServers implements Servers {
       replaces: app.recent.slugs[0]?.id,
       version,
       host: this.#parts.localPeer.self,
-      ...options,
     };
     const site = new LedgerSite(this.#parts, job);
     await site.look();

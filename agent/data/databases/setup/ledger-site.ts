@@ -59,8 +59,6 @@ export type SetupJob = {
   readonly host: PeerId;
   /** The slug to replace. If other code is deployed meanwhile, this deploy is cancelled. */
   readonly replaces?: BlobId | undefined;
-  /** Releases nothing if the build equals the current slug. */
-  readonly onlyIfChanged?: boolean;
 };
 
 /** How long a new volume's peer may take to confirm it. */
@@ -182,11 +180,13 @@ export class LedgerSite implements SetupSite {
 
   async #deploy(): Promise<void> {
     const { localPeer, builds } = this.#parts;
-    const { kind, wish, user, version, replaces, onlyIfChanged = false } = this.#job;
+    const { kind, wish, user, version, replaces } = this.#job;
     const { id: app, name } = this.#app;
     const fetches = await this.#mustFetch();
     const buildpacks = [...(fetches ? [APT_BUILDPACK] : []), SERVER_BUILDPACK];
-    if (!onlyIfChanged) await this.#command({ type: 'buildpacks.set', app, buildpacks });
+    // The same packages need no restart.
+    const onlyIfChanged = fetches && wish.rebuild === true;
+    await this.#command({ type: 'buildpacks.set', app, buildpacks });
     const refuse = (): string | null => {
       const now = localPeer.view().apps.get(app) ?? this.#app;
       if (replaces !== undefined && now.recent.slugs[0]?.id !== replaces)

@@ -74,5 +74,5 @@ function isFetchDue(localPeer: LocalPeer, app: App, now: number): boolean {
 async function fetchAgain({ servers }: Parts, app: App): Promise<void> {
   const kind = markedKind(app);
   if (kind === null || bundledScripts(app)?.commit !== (await scriptsVersion(kind.engine))) return;
-  await servers.redeploy(app, { onlyIfChanged: true }).catch(() => undefined);
+  await servers.redeploy(app).catch(() => undefined);
 }

@@ -86,7 +86,7 @@ function wordsOf(part: OldPart): Given<'finding' | 'step'> {
     case 'packages':
       return {
         finding: `A database server's packages have had no update since ${part.day}`,
-        step: `Fetch them with \`kith providers:run kith-mysql --rebuild\`, which restarts the server`,
+        step: 'Fetch them with `kith providers:run kith-mysql --rebuild`, which may restart the server',
       };
     case 'kith':
       return {

@@ -1,0 +1,35 @@
+// @module-tag docker
+import { afterAll, expect, test } from 'vitest';
+import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
+import { QUICK_RELEASES, SOON, useCluster } from '../cluster/cluster.ts';
+
+const TEST = { timeout: 480_000 };
+const SERVER = 'kith-mysql';
+const cluster = useCluster(1, { KITH_RUNTIME: 'docker', ...QUICK_RELEASES });
+const ash = cluster.peer('ash');
+
+// Must run before the cluster's directory is removed, because its path identifies the objects in the Engine.
+afterAll(async () => {
+  cluster.killAll();
+  await removeFromEngine(ash.dir);
+}, TEST.timeout);
+
+function sql(text: string): Promise<string> {
+  const client = 'MYSQL_PWD=$ADMIN_PASSWORD mariadb --no-defaults -h127.0.0.1 -P$PORT -ukith -NB';
+  return ash.kith(['ps:exec', '-d', 'server.1', '-a', SERVER, `${client} -e "${text}"`]);
+}
+
+test('the first add-on fetches MariaDB, and starts it', TEST, async () => {
+  await ash.kith(['apps:create', 'shop', '--no-remote']);
+  await ash.kith(['addons:create', 'cleardb:ignite', '--wait', '-a', 'shop']);
+  expect(await ash.kith(['config:get', 'CLEARDB_DATABASE_URL', '-a', 'shop'])).toMatch(/^mysql:\/\//);
+  expect(await sql("SELECT CONVERT_TZ('2020-07-01 12:00', 'UTC', 'Europe/Berlin')")).toContain('14:00');
+});
+
+test('a new build with the same packages restarts nothing', TEST, async () => {
+  const ids = async (): Promise<readonly string[]> => (await ash.dynos(SERVER)).map(({ id }) => id);
+  const before = await ids();
+  await ash.kith(['providers:run', SERVER, '--rebuild']);
+  await expect.poll(() => ash.kith(['builds:output', '-a', SERVER]), SOON).toContain('Nothing has changed');
+  expect(await ids()).toEqual(before);
+});
