@@ -27,10 +27,8 @@ function fileWith(name: string, content: Buffer | string): string {
 }
 
 async function backUp(app: string): Promise<string> {
-  const words = ['backups:schedule', 'database', '-a', app, '--to', `ash:${cluster.dir}/${app}-backups`];
-  const { id } = await ash.json<{ id: string }>(words, {
-    env: { KITH_BACKUP_PASSPHRASE: 'a dozen letters' },
-  });
+  const words = ['backups:schedule', 'database', '-a', app, '--to', 'ash'];
+  const { id } = await ash.json<{ id: string }>(words);
   const first = async () =>
     (await ash.call<BackupResource[]>('/kith/backups')).find((each) => each.schedule === id);
   return String(await eventually(async () => (await first())?.id ?? false, { withinMs: WAIT_MS }));

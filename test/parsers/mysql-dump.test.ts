@@ -21,7 +21,10 @@ const FEW = { ...SEEDED, numRuns: SEEDED.numRuns / 4 };
 async function read(chunks: readonly Buffer[], options: DumpOptions = {}, heldBytesMax?: number) {
   const dump = readDump(unpacked(Readable.from(chunks)), { target: MARIADB, ...options }, heldBytesMax);
   const sql = (await buffer(dump.sql)).toString('latin1');
-  return { sql: sql.replace('SET FOREIGN_KEY_CHECKS=0 ; ', '').trimEnd(), ...dump.report() };
+  return {
+    sql: sql.replace(/SET FOREIGN_KEY_CHECKS=0 \S+ /, '').replace(/\s+COMMIT \S+\n$/, ''),
+    ...dump.report(),
+  };
 }
 const sqlOf = async (text: string | Buffer, options?: DumpOptions) =>
   (await read([Buffer.from(text)], options)).sql;
@@ -76,6 +79,10 @@ test.each([
   ['\uFEFFDO 1;\r\nDELIMITER ;;\r\nDO 2;;\r\n', 'DO 1;\nDELIMITER ;;\nDO 2;;'],
   ["SET sql_mode='NO_AUTO_CREATE_USER,ANSI_QUOTES';", "SET sql_mode='ANSI_QUOTES';"],
   ["CREATE DEFINER = 'a'@'%' VIEW v AS SELECT definer = 1;", 'CREATE    VIEW v AS SELECT definer = 1;'],
+  [
+    'USE a;DO 1;\nDELIMITER $$\nUSE a$$\nSET @a=@@GLOBAL.x, b=1$$',
+    'DO 1;\nDELIMITER $$\n\nSET @a=@@GLOBAL.x, b=1$$',
+  ],
   ['CREATE DEFINER=user@10.0.0.1 EVENT e;', 'CREATE  EVENT e;'],
   [
     "CREATE USER x;\nGRANT ALL ON *.* TO x;\nSET GLOBAL a=1;\nCHANGE MASTER TO a='b';\nDO 1;",

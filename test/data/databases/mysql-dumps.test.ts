@@ -100,6 +100,11 @@ test("phpMyAdmin's export loads with CRLF, also over itself", async () => {
   expect(query('INSERT INTO orders VALUES (1, 1) RETURNING id')).toBe('101');
 });
 
+test('rows stay even if the dump lacks its COMMIT', async () => {
+  await load(Buffer.from('SET autocommit = 0; CREATE TABLE t (a int); INSERT INTO t VALUES (1);'));
+  expect(query('SELECT a FROM t')).toBe('1');
+});
+
 test('one table comes back, and the rows that refer to it stay', async () => {
   await load(fixture('mysql-8.4.sql'));
   query("UPDATE customers SET name = id; INSERT INTO orders VALUES (3, 1, 'x')");

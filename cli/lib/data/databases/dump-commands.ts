@@ -74,7 +74,7 @@ export function restoreCommand(kind: ServerKind, { files, details, check }: Rest
     ofApp: true,
     args: { file: { is: 'required', summary: `${files}, or an id from \`kith backups\`` }, addon: PLACE_ARG },
     flags: { ...LOAD_FLAGS, database: DATABASE_FLAG, confirm: confirmFlag('APP', 'app name, to confirm') },
-    details: `A dump that Kith made gives exactly its tables. If another file lacks tables that an add-on has, Kith asks whether to drop them, and a script adds --reset or --keep-others. The replaced data stays in the trash for a week, unless the host has Kith 0.24.0 or older. ${details}`,
+    details: `A dump that Kith made gives exactly its tables. If another file lacks tables that the database has, Kith asks whether to drop them, and a script adds --reset or --keep-others. The replaced data stays in the trash for a week, unless the host has Kith 0.24.0 or older. ${details}`,
     examples: [
       `kith ${kind.topic}:backups:restore monday.${kind.dumpEnding} -a blog`,
       `kith ${kind.topic}:backups:restore k3xq7m2a --table posts -a blog`,
@@ -164,6 +164,7 @@ async function upload(
 ): Promise<Warned> {
   const query = new URLSearchParams(given);
   if (flags['keep-others']) query.set('reset', 'false');
+  if (flags.reset && place.tag === 'image') query.set('reset', 'true');
   if (flags['no-trash']) query.set('trash', 'false');
   for (const table of flags.table) query.append('table', table);
   // A separate endpoint, so an agent that cannot reset rejects the request.

@@ -48,7 +48,7 @@ const VERBS = words(
 const CLIENT_COMMANDS = words('SOURCE SYSTEM CONNECT TEE PAGER EDIT PROMPT CHARSET QUIT EXIT');
 const OF_ACCOUNTS = /^(?:GRANT|REVOKE|FLUSH|SET (?:PASSWORD|DEFAULT ROLE))\b/;
 const OF_REPLICATION = /^(?:CHANGE|RESET|STOP|START (?!TRANSACTION))|\b(?:SQL_LOG_BIN|GTID_\w+)\b/;
-const OF_SERVER = /(?:^SET|,|@ @) (?:GLOBAL|PERSIST\w*) .*=/;
+const OF_SERVER = /(?:^SET|,) (?:@ @ )?(?:GLOBAL|PERSIST\w*) /;
 const OF_POSTGRESQL = /^(?:COPY|SET (?:STATEMENT_TIMEOUT|CLIENT_ENCODING|SEARCH_PATH))\b/;
 /** In these, a character can end with the byte of a backslash or a backtick. */
 const UNSAFE_CHARSET = /^(?:big5|cp932|gb18030|gbk|sjis)$/i;

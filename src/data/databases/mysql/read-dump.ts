@@ -81,7 +81,8 @@ export function readDump(
     }
     splitter.end();
     editor.end();
-    yield Buffer.concat([...output, NEWLINE]);
+    // A dump that has turned autocommit off would otherwise lose its last rows.
+    yield Buffer.concat([...output, Buffer.from(`\nCOMMIT ${splitter.delimiter}\n`, 'latin1')]);
   }
 
   return { sql: sql(), report: () => editor.report() };

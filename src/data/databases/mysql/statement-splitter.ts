@@ -140,7 +140,7 @@ export class StatementSplitter {
     if (/^(?:--|#)/.test(text) || CHATTER.test(text)) {
       // The prompt has no line of its own.
       this.#take({ tag: 'comment', text: text.replace(/^Enter password: ?/, ''), line });
-    } else if (BARE_USE.test(text)) {
+    } else if (BARE_USE.test(text) && !text.includes(this.delimiter)) {
       this.#take({ tag: 'use', text, line });
     } else if (/^delimiter(?:\s|$)/i.test(text)) {
       const [, , quoted, bare] = DELIMITER.exec(text) ?? [];
