@@ -113,7 +113,8 @@ export const GROUPS: CommandGroups = {
       commands: {
         apps: 'list apps',
         'apps:create': 'create an app',
-        'apps:setup': 'create and deploy an app from its app.json',
+        'apps:setup': 'create or update an app from its app.json',
+        'apps:describe': "write an app's set-up as app.json",
         'apps:info': 'show an app',
         'apps:open': 'open an app in a browser',
         'apps:rename': 'rename an app',

@@ -209,6 +209,7 @@ test('within the core, only the folders that combine the others may import them 
     'src/monitoring/problems',
     'src/data/backup-sites',
     'src/data/protection',
+    'src/deploys/setups',
     'src/sites',
     'src/hosts/upgrades',
   ]);

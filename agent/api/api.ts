@@ -39,6 +39,7 @@ import type { Builds, ClusterBuilds } from '../../src/interfaces/builds.ts';
 import type { Jobs } from '../../src/interfaces/jobs.ts';
 import type { LocalPeer, PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { Releases } from '../../src/interfaces/releases.ts';
+import type { Repositories } from '../../src/interfaces/repositories.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { Servers } from '../../src/interfaces/servers.ts';
 import type { SiteLinks } from '../../src/interfaces/site-links.ts';
@@ -104,6 +105,7 @@ export type ApiServices = {
   readonly jobs: Jobs;
   readonly endings: Endings;
   readonly releases: Releases;
+  readonly repositories: Pick<Repositories, 'look' | 'archive'>;
   readonly siteLinks: SiteLinks;
   readonly stack: LocalStack;
   readonly volumes: Volumes;

@@ -12,6 +12,7 @@ import { resolve } from 'node:path';
 import type { TLSSocket } from 'node:tls';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { localUser } from '../../src/api/access.ts';
+import type { ClientAs } from '../../src/interfaces/client-as.ts';
 import type { GitServer } from '../../src/interfaces/builds.ts';
 import { DISTRIBUTION_ROUTES } from './registry/distribution.ts';
 import { Pushes } from './registry/pushes.ts';
@@ -68,7 +69,7 @@ export type ApiOptions = ApiServices & {
   readonly takesUpgrades?: boolean;
 };
 
-export type ApiServer = { readonly port: number } & AsyncDisposable;
+export type ApiServer = { readonly port: number; readonly clientAs: ClientAs } & AsyncDisposable;
 
 const SERVER_OPTIONS: ServerOptions = {
   // The Heroku CLI's Request-Id header alone grows to 7 KB.
@@ -192,7 +193,9 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     throw error;
   }
   log.info({ host: listen.host, port, socket: options.socketPath }, 'api listening');
-  return { port, [Symbol.asyncDispose]: () => (closed ??= close()) };
+  const clientAs: ClientAs = async (caller) =>
+    (await import('./client-as.ts')).clientAs(api, ALL_ROUTES, fallbackUrl(), caller);
+  return { port, clientAs, [Symbol.asyncDispose]: () => (closed ??= close()) };
 }
 
 function portOf(server: Server): number {

@@ -19,6 +19,7 @@ import { AgentAddons } from '../data/addons/agent-addons.ts';
 import { databaseProviders } from '../data/databases/database-providers.ts';
 import { AgentServers } from '../data/databases/setup/agent-servers.ts';
 import { openHostSurvey } from '../data/databases/setup/survey-hosts.ts';
+import type { ClientAs } from '../../src/interfaces/client-as.ts';
 import { openApi } from '../api/server.ts';
 import { openBuilds } from '../deploys/builds/open-builds.ts';
 import { openClusterBuilds } from '../deploys/builds/cluster-builds.ts';
@@ -74,6 +75,7 @@ export type UserServices = Monitoring & {
   readonly clusterBuilds: ClusterBuilds;
   readonly releases: Releases;
   readonly repositories: Repositories;
+  readonly clientAs: ClientAs;
   readonly tls: ReturnType<typeof openTls>;
   readonly webUrl: (app: App) => string;
   readonly bestUrl: (app: App) => string;
@@ -235,6 +237,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
       localUrl,
       ...shared,
       git,
+      repositories: git.repositories,
       started: reconnected,
       share: (news) => neighbours.share(news),
       peerSources: { ...agent, log: apiLog },
@@ -253,6 +256,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
     neighbours,
     reconnected,
     apiPort: api.port,
+    clientAs: api.clientAs,
     repositories: git.repositories,
     tls,
   };

@@ -1,35 +1,82 @@
-import { defineCommand } from '../lib/line/command.ts';
+import { readFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { CONSENT_KINDS } from '../../src/ledger/pipelines/setup-types.ts';
+import { decodeText } from '../../src/lib/text/decode-text.ts';
+import { orAbsent } from '../lib/api/or-absent.ts';
 import { parsePairs } from '../lib/deploys/config-vars.ts';
-import { askBeforePostdeploy } from '../lib/deploys/push/ask-before-postdeploy.ts';
+import { parseEnvFile } from '../lib/deploys/env-file.ts';
 import { git } from '../lib/deploys/push/git.ts';
-import { SETUP_ARGS, SETUP_FLAGS, followSetup, sourcesAt } from '../lib/deploys/setups.ts';
-import { uploadSource } from '../lib/deploys/push/upload-source.ts';
+import { SETUP_ARGS, SETUP_FLAGS, sourcesAt } from '../lib/deploys/setups/follow-setup.ts';
+import { parseAllow } from '../lib/deploys/setups/run-plan.ts';
+import { setUpExisting, showDifference } from '../lib/deploys/setups/set-up-existing.ts';
+import { setUpNew } from '../lib/deploys/setups/set-up-new.ts';
+import { hasKithKey, parseSetup, readSetupText } from '../lib/deploys/setups/setup-file.ts';
+import { backupSecrets } from '../lib/deploys/setups/target.ts';
+import { CliError } from '../lib/line/cli-error.ts';
+import { defineCommand } from '../lib/line/command.ts';
+import type { Context } from '../lib/line/context.ts';
+import { fileError } from '../lib/line/file-error.ts';
 
 export default defineCommand({
   args: SETUP_ARGS,
   flags: {
     app: { short: 'a', value: 'APP', summary: 'app name (default: a generated name)' },
     ...SETUP_FLAGS,
+    'env-file': { value: 'FILE', summary: 'config vars to set, as `kith config --shell` prints them' },
+    'dry-run': { kind: 'boolean', summary: 'only show what would change' },
+    allow: {
+      kind: 'list',
+      value: 'KINDS',
+      summary: `grant without asking: ${CONSENT_KINDS.join(', ')} or all`,
+    },
+    confirm: { short: 'c', value: 'APP', summary: 'change an existing app without asking' },
   },
-  details: 'Creates an app with everything its app.json specifies. If the setup fails, the app is removed.',
-  examples: ['kith apps:setup guestbook/ -a guestbook -e ADMIN=ada@example.com'],
+  details:
+    "Gives an app everything that its app.json specifies. A new app is removed again if its setup fails. An existing app keeps its code, its data, its config vars' values, and all that the file lacks. Its postdeploy script does not run.",
+  examples: [
+    'kith apps:setup guestbook/ -a guestbook -e ADMIN=ada@example.com',
+    'kith apps:setup -a shop --dry-run',
+  ],
   async run(context) {
-    const { api, screen, args, flags, world } = context;
-    const env = parsePairs(flags.env, 'Example: --env MODE=demo');
-    await askBeforePostdeploy(context, args.dir ?? '.', env);
-    const at = sourcesAt(world, args.dir);
-    const version = flags.version ?? (await git(at, 'rev-parse', 'HEAD'));
-    const url = await uploadSource(context, args.dir ?? '.');
-    const { id } = await screen.progress('Starting the setup', () =>
-      api.post('/app-setups', {
-        source_blob: { url, version },
-        app: flags.app === undefined ? {} : { name: flags.app },
-        overrides: { env },
-      }),
-    );
-    const setup = await followSetup(context, id);
-    if (screen.isJson) return screen.json(setup);
-    screen.line(`⬢ ${setup.app.name} ${screen.paint.cyan(setup.resolved_success_url ?? '')}`);
-    screen.note(`To deploy changes with git, first run \`kith git:remote -a ${setup.app.name}\``);
+    const { api, args, flags, world } = context;
+    const dir = args.dir ?? '.';
+    const allow = parseAllow(flags.allow);
+    const config = {
+      ...(await readVars(context, flags['env-file'])),
+      ...parsePairs(flags.env, 'Example: --env MODE=demo'),
+    };
+    const text = await readSetupText(world, dir);
+    const version = flags.version ?? (await git(sourcesAt(world, args.dir), 'rev-parse', 'HEAD'));
+    const job = { dir, version, allow, secrets: { ...backupSecrets(world), config } };
+    const known =
+      flags.app === undefined ? null : await orAbsent(api.get(`/apps/${encodeURIComponent(flags.app)}`));
+    if (known === null && !flags['dry-run'])
+      return setUpNew(context, {
+        ...job,
+        app: flags.app,
+        wanted: hasKithKey(text) ? parseSetup(text) : null,
+      });
+    if (text === null && known !== null)
+      throw new CliError(
+        `The app "${known.name}" already exists, and "${dir}" has no app.json to apply to it`,
+        {
+          hint: `To write one, run \`kith apps:describe -a ${known.name} -o app.json\``,
+        },
+      );
+    const whole = { ...job, app: known?.name ?? flags.app ?? 'APP', wanted: parseSetup(text ?? '{}') };
+    return flags['dry-run']
+      ? showDifference(context, whole, known === null)
+      : setUpExisting(context, whole, flags.confirm);
   },
 });
+
+async function readVars(
+  { world, screen }: Context,
+  file: string | undefined,
+): Promise<Readonly<Record<string, string>>> {
+  if (file === undefined) return {};
+  const bytes = await readFile(resolve(world.cwd, file)).catch((cause: unknown) =>
+    Promise.reject(fileError(file, cause)),
+  );
+  return parseEnvFile(decodeText(bytes), file, (warning) => screen.warn(warning));
+}

@@ -1,5 +1,5 @@
 import { rangeText } from '../../src/ledger/published-ports/port-range.ts';
-import { parsePortSpec } from '../../src/network/routing/published/port-spec.ts';
+import { parsePortSpec } from '../../src/ledger/published-ports/port-spec.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import {
   admitsText,

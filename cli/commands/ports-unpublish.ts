@@ -1,4 +1,4 @@
-import { parsePortSpec } from '../../src/network/routing/published/port-spec.ts';
+import { parsePortSpec } from '../../src/ledger/published-ports/port-spec.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { outsideText } from '../../src/api/routing/published-port-text.ts';
 

@@ -7,7 +7,7 @@ import { git } from '../lib/deploys/push/git.ts';
 import { PIPELINE_FLAG, mustPipelineFlag } from '../lib/deploys/pipelines.ts';
 import { parsePairs } from '../lib/deploys/config-vars.ts';
 import { findReviewApp, updateReviewApp } from '../lib/deploys/review-apps.ts';
-import { SETUP_ARGS, SETUP_FLAGS, followSetup, sourcesAt } from '../lib/deploys/setups.ts';
+import { SETUP_ARGS, SETUP_FLAGS, followSetup, sourcesAt } from '../lib/deploys/setups/follow-setup.ts';
 import { uploadSource } from '../lib/deploys/push/upload-source.ts';
 
 export default defineCommand({

@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { admitsText, insideText, outsideText } from '../../src/api/routing/published-port-text.ts';
 import type { PublishResult, PublishedPortResource } from '../../src/api/routing/published-port.ts';
 import { AS_APP, EVERYONE } from '../../src/ledger/published-ports/published-types.ts';
-import { parsePortSpec } from '../../src/network/routing/published/port-spec.ts';
+import { parsePortSpec } from '../../src/ledger/published-ports/port-spec.ts';
 import type { AppProps } from '../app/props.ts';
 import { TypeSelect } from '../data/type-select.tsx';
 import { api } from '../lib/api.ts';

@@ -44,7 +44,7 @@ export interface Repositories {
   /** Fetches a commit, and returns why it needs no deploy, or null if it does. */
   whySkip(question: SkipQuestion, signal: AbortSignal): Promise<string | null>;
   /** Fetches a commit and stores its files as an archive for an app setup. */
-  archive(remote: Remote, branch: string, commit: string, signal: AbortSignal): Promise<BlobId>;
+  archive(remote: Remote, branch: string | null, commit: string, signal: AbortSignal): Promise<BlobId>;
   /**
    * Fetches a commit and deploys it as if it had been pushed.
    * @returns the reason that it was not released, or null on success

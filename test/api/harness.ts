@@ -177,6 +177,10 @@ export async function startApi(
     }),
     mirrors: { verify: refuse },
     replicas: { replicate: refuse, switchTo: refuse, force: refuse },
+    repositories: {
+      look: async () => ({ commit: null, hostKeys: null }),
+      archive: () => Promise.reject(new Error('There is no commit')),
+    },
     git: {
       async handle(message, response, { app, user }) {
         response.end(`git ${message.method} of ${app.name} for ${user}`);

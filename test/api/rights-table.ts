@@ -235,6 +235,7 @@ deploy         write           PUT    /kith/apps/:app/repository
 deploy         write           PATCH  /kith/apps/:app/repository
 view           read            GET    /kith/apps/:app/repository
 deploy         write           POST   /kith/apps/:app/repository/deploys
+deploy         write           POST   /kith/apps/:app/repository/app-json
 view           read            GET    /kith/apps/:app/unplaced
 view           read            GET    /kith/apps/:app/servers
 view           read            POST   /kith/apps/:app/sites/:site/tunnels

@@ -51,6 +51,7 @@ export const JSON_LINES: readonly string[] = [
   'pipelines:remove',
   'pipelines:add json --stage staging',
   'apps:setup {plain} -a json-production -e X=1',
+  'apps:describe -a json-production',
   'pipelines:add json --stage production -a json-production',
   'pipelines:diff',
   'pipelines:promote',

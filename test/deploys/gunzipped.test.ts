@@ -3,7 +3,7 @@ import { text } from 'node:stream/consumers';
 import { setImmediate } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { gunzipped } from '../../agent/deploys/lib/gunzipped.ts';
+import { gunzipped } from '../../outside/gunzipped.ts';
 
 test.for(['', 'x', 'some text'])(
   'reads "%s", compressed or not, when it arrives byte by byte',

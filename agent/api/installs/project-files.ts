@@ -4,7 +4,7 @@ import type { Readable } from 'node:stream';
 import type { InstallSource } from '../../../src/api/endpoints/installs.ts';
 import { readTar } from '../../../src/deploys/builds/read-tar.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { gunzipped } from '../../deploys/lib/gunzipped.ts';
+import { gunzipped } from '../../../outside/gunzipped.ts';
 import { unpackError } from '../../deploys/lib/unpack-error.ts';
 import { RoomKeeper } from '../../lib/files/keep-room.ts';
 import type { Sources } from '../sources.ts';

@@ -1,6 +1,12 @@
 import { mustBeOpenToAll } from '../../../src/deploys/builds/buildpack-choice.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
-import type { AppId, SetupId } from '../../../src/ids.ts';
+import type { AppId, BlobId, SetupId } from '../../../src/ids.ts';
+import { readAppJson } from '../../../src/deploys/builds/app-json.ts';
+import { parseRepositoryPath } from '../../../src/deploys/builds/layout/paths.ts';
+import { NO_LAYOUT } from '../../../src/ledger/apps/layout.ts';
+import { FORMAT_WITH_SAFE_DEFAULTS } from '../../../src/ledger/format.ts';
+import type { ConsentKind } from '../../../src/ledger/pipelines/setup-types.ts';
+import { mustHaveFormat } from '../../../src/upgraded.ts';
 import type { ReviewOf } from '../../../src/ledger/pipelines/pipeline-types.ts';
 import { mayView } from '../../../src/api/access.ts';
 import { appSetupResource, mustFindSetup } from '../../../src/api/pipelines/app-setup.ts';
@@ -45,6 +51,8 @@ async function create(
     env: body.overrides?.env ?? {},
     buildpacks,
     review: null,
+    allow: body.kith?.allow ?? [],
+    folder: body.kith?.folder ?? null,
   });
   await request.keepGiven(made.app.id, givenPlace(request, body.app?.region, stack));
   return accepted(present(request, made));
@@ -61,6 +69,8 @@ export async function startSetup(
     readonly env: Readonly<Record<string, string>>;
     readonly buildpacks: readonly string[] | null;
     readonly review: ReviewOf | null;
+    readonly allow?: readonly ConsentKind[];
+    readonly folder?: string | null;
   },
 ): Promise<SetUp> {
   const { api } = request;
@@ -81,14 +91,34 @@ export async function startSetup(
     sealUrls(asked.buildpacks, [], (secret) => api.localPeer.seal(app, BUILDPACK_SECRET_KEY, secret));
   const version = asked.source.version ?? null;
   const build = request.freshId('build');
+  const { allow = [], folder = null } = asked;
+  const hasRights = review === null && request.view().format >= FORMAT_WITH_SAFE_DEFAULTS;
   try {
+    if (folder !== null || (await isBeyondCluster(request, source)))
+      mustHaveFormat(
+        request.view(),
+        FORMAT_WITH_SAFE_DEFAULTS,
+        'apply the key "kith" of app.json to a new app',
+      );
     await request.command({
       type: 'setup.create',
       app,
       name,
       fallbackName,
       ...stack,
-      setup: { setup, build, source, version, env: Object.fromEntries(env), buildpacks, review },
+      ...(folder !== null && {
+        layout: { ...NO_LAYOUT, folder: parseRepositoryPath('folder', folder) || null },
+      }),
+      setup: {
+        setup,
+        build,
+        source,
+        version,
+        env: Object.fromEntries(env),
+        buildpacks,
+        review,
+        ...(hasRights && { rights: { scopes: request.caller.scopes, allow } }),
+      },
     });
   } catch (error) {
     // Remove the archive only after a definite rejection, such as a taken name. A timed-out write may yet succeed.
@@ -96,6 +126,14 @@ export async function startSetup(
     throw error;
   }
   return mustFindSetup(request.view(), setup, 'app_setup');
+}
+
+/** An older agent could get the setup. It would ignore the key `kith`, and so start the app without its login. */
+async function isBeyondCluster(request: ApiRequest, source: BlobId): Promise<boolean> {
+  if (request.view().format >= FORMAT_WITH_SAFE_DEFAULTS) return false;
+  const { readManifest } = await import('../../../outside/read-manifest.ts');
+  const text = await readManifest(request.api.blobs.path(source), request.signal());
+  return text !== null && readAppJson(text).appJson?.kith !== undefined;
 }
 
 async function output(request: ApiRequest): Promise<null> {

@@ -26,6 +26,9 @@ import { route } from '../router.ts';
 export const repositoryRoutes = [
   route(repositoryEndpoints.info, (request) => ok(shown(request, mustBeConnected(request)))),
   route(repositoryEndpoints.connect, connect),
+  route(repositoryEndpoints.appJson, async (request, body) =>
+    ok({ text: await (await import('./repository-app-json.ts')).repositoryAppJson(request, body) }),
+  ),
   route(repositoryEndpoints.update, update),
   route(repositoryEndpoints.disconnect, disconnect),
   route(repositoryEndpoints.deploy, deploy),

@@ -8,7 +8,7 @@ import {
   sourceTooLarge,
 } from '../../../src/deploys/builds/source-limits.ts';
 import { readTar, type TarEntry } from '../../../src/deploys/builds/read-tar.ts';
-import { gunzipped } from '../lib/gunzipped.ts';
+import { gunzipped } from '../../../outside/gunzipped.ts';
 import { unpackError } from '../lib/unpack-error.ts';
 import { RoomKeeper } from '../../lib/files/keep-room.ts';
 import { hasWindowsLines } from '../../../src/lib/text/windows-lines.ts';

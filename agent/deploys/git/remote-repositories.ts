@@ -115,7 +115,7 @@ export class RemoteRepositories implements Repositories {
     return await whySkip(repo, quarantine, question, signal);
   }
 
-  async archive(remote: Remote, branch: string, commit: string, signal: AbortSignal): Promise<BlobId> {
+  async archive(remote: Remote, branch: string | null, commit: string, signal: AbortSignal): Promise<BlobId> {
     const repo = await this.#emptyRepo();
     await using home = this.#folder();
     const quarantine = await this.#fetch(remote, branch, repo, home.path, signal);

@@ -29,7 +29,7 @@ export async function manifestOf(
   { setup, layout }: App & { readonly setup: Setup },
   signal: AbortSignal,
 ): Promise<AppJson | null> {
-  const { readManifest } = await import('./read-manifest.ts');
+  const { readManifest } = await import('../../../outside/read-manifest.ts');
   const text = await readManifest(parts.blobs.path(setup.source), signal, undefined, layout?.folder ?? '');
   if (text === null) return null;
   const read = readAppJson(text, setup.review === null ? null : 'review');

@@ -7,6 +7,9 @@
 
 import { createReadStream } from 'node:fs';
 import type { Logger } from 'pino';
+import type { ClientAs } from '../../../src/interfaces/client-as.ts';
+import { ERROR_CHARS_MAX, ERRORS_MAX } from '../../../src/ledger/pipelines/setup-bodies.ts';
+import { postdeployByHand } from '../../../src/deploys/builds/postdeploy.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AppId, BlobId, PeerId, ReleaseId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -29,6 +32,7 @@ export type SetUpParts = ProvisionParts & {
   readonly builds: Pick<Builds, 'run'>;
   readonly releases: Pick<Releases, 'finish'>;
   readonly holders: (blob: BlobId) => readonly PeerId[];
+  readonly clientAs: ClientAs;
   readonly log: Logger;
 };
 
@@ -60,7 +64,10 @@ export async function setUp(parts: SetUpParts, duty: Duty, signal: AbortSignal):
     );
   };
   try {
-    const postdeploy = await carryOut(parts, app, (text) => warnings.push(text), signal);
+    const warn = (text: string): void => {
+      if (warnings.length < ERRORS_MAX) warnings.push(text.slice(0, ERROR_CHARS_MAX).toWellFormed());
+    };
+    const postdeploy = await carryOut(parts, app, warn, signal);
     await settle({ status: 'succeeded', reason: null, manifestErrors: [], postdeploy });
   } catch (error) {
     const failure = asFailure(error);
@@ -83,13 +90,30 @@ async function carryOut(
     throw new SetupFailure('The setup did not finish within two hours');
   await parts.blobs.fetch(setup.source, parts.holders(setup.source), signal);
   const appJson = await manifestOf(parts, mustFind(parts, id), signal);
+  const kith =
+    appJson?.kith === undefined
+      ? null
+      : await (await import('./kith-steps.ts')).kithSteps(parts, mustFind(parts, id), appJson, warn, signal);
   if (appJson !== null) {
     await setStack(parts, mustFind(parts, id), appJson);
     await configure(parts, mustFind(parts, id), appJson);
+    await kith?.apply('before');
     await provisionAll(parts, mustFind(parts, id), appJson.addons, warn, signal);
   }
+  if (kith?.hasImage === true) {
+    await kith.apply('image');
+    await kith.apply('after');
+    const script = appJson?.setup.postdeploy;
+    if (script)
+      warn(
+        `An image runs no postdeploy script. Run it with: ${postdeployByHand(mustFind(parts, id), script)}`,
+      );
+    return null;
+  }
   const release = deployedBy(mustFind(parts, id)) ?? (await build(parts, mustFind(parts, id), signal));
-  return finish(parts, mustFind(parts, id), release, signal);
+  const postdeploy = await finish(parts, mustFind(parts, id), release, signal);
+  await kith?.apply('after');
+  return postdeploy;
 }
 
 /** The release that an earlier attempt at this setup created, if any. */

@@ -3,7 +3,7 @@ import { poll } from '../api/poll.ts';
 import { deploySource } from './push/deploy-source.ts';
 import type { Context } from '../line/context.ts';
 import { pipelinePath } from './pipelines.ts';
-import { SETUP_MS_MAX } from './setups.ts';
+import { SETUP_MS_MAX } from './setups/follow-setup.ts';
 import { waitIfStrict } from './push/wait-for-release.ts';
 
 type ReviewFor = { readonly branch: string; readonly prNumber: number | null };

@@ -3,7 +3,6 @@ import type { RepositoryResource } from '../../../src/api/deploys/repository.ts'
 import { orAbsent } from '../api/or-absent.ts';
 import { poll } from '../api/poll.ts';
 import { printBuildOutput } from '../deploys/push/build-output.ts';
-import { changeLayout } from '../deploys/push/layout.ts';
 import { DEPLOY_MS, describeStatus } from '../deploys/push/repository.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
@@ -11,20 +10,19 @@ import type { Context } from '../line/context.ts';
 /** Connects a repository, and follows the deploy of its latest commit. The cluster fetches it under its address rules. */
 export async function deployRepository(
   context: Context,
-  { url, branch = null, token = null, folder }: Extract<InstallSource, { type: 'git' }>,
+  { url, branch = null, token = null }: Extract<InstallSource, { type: 'git' }>,
+  isKeyAdded: boolean,
 ): Promise<void> {
   const { api, screen, world } = context;
   const app = await context.app();
   const path = `/kith/apps/${app}/repository` as const;
   const shown = new Set((await api.get(`/apps/${app}/builds`)).map(({ id }) => id));
-  if (folder !== undefined) await changeLayout(context, [`folder=${folder}`]);
   const {
     deploy_key: key,
     status,
     deploy_requested: isRequested = false,
   } = await screen.progress('Connecting the repository', () => api.put(path, { url, branch, token }));
-  if (key !== null && (await world.remoteUser?.ask({ type: 'deploy_key', key })) !== true)
-    throw new CliError('The repository cannot be read without its deploy key');
+  if (!isKeyAdded) await askForDeployKey(context, key);
   // The cluster does not repeat an earlier attempt at once.
   if (key !== null || (shown.size > 0 && !isRequested) || status === 'unreachable')
     await api.post(`${path}/deploys`);
@@ -44,4 +42,9 @@ export async function deployRepository(
   });
   if (ended.status !== 'deployed')
     throw new CliError(`The ${ended.status === 'failed' ? 'commit' : 'repository'} ${describeStatus(ended)}`);
+}
+
+export async function askForDeployKey({ world }: Context, key: string | null): Promise<void> {
+  if (key !== null && (await world.remoteUser?.ask({ type: 'deploy_key', key })) !== true)
+    throw new CliError('The repository cannot be read without its deploy key');
 }

@@ -8,7 +8,7 @@ import { deploySource } from '../deploys/push/deploy-source.ts';
 import { waitForDynos } from '../deploys/push/wait-for-dynos.ts';
 import { parseEnvFile } from '../deploys/env-file.ts';
 import type { Context } from '../line/context.ts';
-import { deployRepository } from './deploy-repository.ts';
+import { setUpRepository } from './set-up-repository.ts';
 
 type AppSource = Extract<InstallSource, { type: 'image' | 'git' | 'folder' }>;
 
@@ -38,7 +38,7 @@ export async function installApp(
 }
 
 async function deploy(context: Context, source: AppSource): Promise<unknown> {
-  if (source.type === 'git') return deployRepository(context, source);
+  if (source.type === 'git') return setUpRepository(context, source);
   const path = await context.appPath();
   if (source.type === 'image') return deployImage(context, path, { image: source.image, port: source.port });
   const url = `http://${endpointLabel(context.endpoint)}/sources/${source.upload}`;

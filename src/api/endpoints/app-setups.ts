@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { CONSENT_KINDS } from '../../ledger/pipelines/setup-types.ts';
 import { del, get, json, patch, post } from '../endpoint.ts';
 import { appName, configKey, envValue, givenName, label } from '../fields.ts';
 import { ref } from './pipelines.ts';
@@ -21,6 +22,13 @@ const create = z.object({
       buildpacks: z.array(buildpack).max(20).nullish(),
     })
     .nullish(),
+  kith: z
+    .object({
+      allow: z.array(z.enum(CONSENT_KINDS)).max(20).nullish().describe('What app.json may ask for'),
+      folder: label(500).nullish().describe('The folder of the app and its app.json in the archive'),
+    })
+    .nullish()
+    .describe('Kith extension'),
 });
 
 const reviewConfig = z.object({

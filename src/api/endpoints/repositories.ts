@@ -43,6 +43,13 @@ export const repositoryEndpoints = {
     body: connect,
     result: json<RepositoryResource>(),
   }),
+  appJson: post('/kith/apps/:app/repository/app-json', {
+    title: 'Read the app.json of a repository, without a deploy',
+    needs: 'deploy',
+    body: connect,
+    status: 200,
+    result: json<{ readonly text: string | null }>(),
+  }),
   update: patch('/kith/apps/:app/repository', {
     title: "Change the settings of an app's repository",
     needs: 'deploy',

@@ -1,6 +1,6 @@
 import type { PublishedPortResource } from './published-port.ts';
 import { numbersText, rangeText } from '../../ledger/published-ports/port-range.ts';
-import { parsePortSpec } from '../../network/routing/published/port-spec.ts';
+import { parsePortSpec } from '../../ledger/published-ports/port-spec.ts';
 import { EVERYONE, HOST_ITSELF } from '../../ledger/published-ports/published-types.ts';
 
 const DENIED_SHOWN_MAX = 3;

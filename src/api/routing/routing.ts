@@ -105,8 +105,13 @@ function* pathNotes(view: View, { name, routing }: App): Generator<string> {
 }
 
 function lockNotes({ name, routing }: App): readonly string[] {
-  return routing.get(LOCKED_LOGIN.key) === LOCKED_LOGIN.hash &&
-    rulesOfKind(routing, 'basic-auth').length === 1
-    ? [`Nobody can sign in, because "${name}" has lost its earlier login. ${unlockHint(name)}`]
-    : [];
+  const users = rulesOfKind(routing, 'basic-auth');
+  if (routing.get(LOCKED_LOGIN.key) === LOCKED_LOGIN.hash && users.length === 1)
+    return [`Nobody can sign in, because "${name}" has lost its earlier login. ${unlockHint(name)}`];
+  return users
+    .filter(([user, hash]) => hash === LOCKED_LOGIN.hash && `basic-auth:${user}` !== LOCKED_LOGIN.key)
+    .map(
+      ([user]) =>
+        `${user} has no password yet. Run \`kith routing:set basic-auth:${user}=PASSWORD -a ${name}\``,
+    );
 }

@@ -2,6 +2,7 @@
  * A push to Heroku reads neither app.json nor, unless the stack is `container`, a Dockerfile or heroku.yml. Authors keep
  * these files for demonstrations and other tools. Kith leaves them unused too.
  */
+import { mysqlAttachmentNames } from '../../lib/databases/mysql-vars.ts';
 import { serviceForHeroku } from '../../lib/databases/heroku-names.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { latestSlugs } from '../../ledger/reach.ts';
@@ -53,11 +54,13 @@ export function unusedFields(app: App, appJson: AppJson, isImage: boolean): read
     .map(([type, { quantity, size }]) => `${type}=${quantity}${size === null ? '' : `:${size}`}`);
   return [
     unset.length > 0 && `env (${unset.join(', ')}): kith config:set KEY=VALUE -a ${app.name}`,
-    ...lackingAddons([...app.attachments.values()], addons).map(({ plan, as }) =>
-      as === null
-        ? `addons: kith addons:create ${shellQuote(plan)} -a ${app.name}`
-        : `addons: kith addons:create ${shellQuote(plan)} --as ${shellQuote(as)} -a ${app.name}`,
-    ),
+    ...lackingAddons([...app.attachments.values()], addons)
+      .filter((wish) => app.config.get(ownVar(wish) ?? '')?.value == null)
+      .map(({ plan, as }) =>
+        as === null
+          ? `addons: kith addons:create ${shellQuote(plan)} -a ${app.name}`
+          : `addons: kith addons:create ${shellQuote(plan)} --as ${shellQuote(as)} -a ${app.name}`,
+      ),
     buildpacks.length > 0 &&
       app.buildpacks.length === 0 &&
       !isImage &&
@@ -84,4 +87,13 @@ export function lackingAddons(
     if (at !== -1) spare.splice(at, 1);
     return at === -1;
   });
+}
+
+/**
+ * The config var that only this wish would set, such as JAWSDB_URL. An app that has it without the add-on uses a database
+ * elsewhere, and must not get an empty one.
+ */
+export function ownVar({ plan, as }: AddonWish): string | null {
+  const [name, other] = as === null ? mysqlAttachmentNames(plan) : [as.toUpperCase()];
+  return other === undefined ? `${name}_URL` : null;
 }

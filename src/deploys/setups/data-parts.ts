@@ -131,9 +131,8 @@ function backupPart(backup: Backup, secrets: Secrets): Part {
     consent: 'backups',
     obstacle(present) {
       const before = present as typeof value | undefined;
-      const byHand = `kith backups:schedule ${what} --to ${shellQuote(to)}`;
       if (keep !== undefined && keep < (before?.keep ?? 0))
-        return `Keeping fewer would delete backups. To do so, run \`${byHand} --keep ${keep} -a APP\``;
+        return `Keeping fewer would delete backups. To do so, run \`kith backups:schedule ${what} --to ${shellQuote(to)} --keep ${keep} -a APP\``;
       const needs = [
         target === null && 'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY',
         before === undefined && target?.type !== 'peer' && !secrets.passphrase && 'KITH_BACKUP_PASSPHRASE',

@@ -4,7 +4,7 @@ import { PlatformError } from '../../errors.ts';
 import { serviceForHeroku } from '../../lib/databases/heroku-names.ts';
 import { CONTAINER_STACK, findStack } from '../../stacks.ts';
 import type { AddonWish } from '../builds/app-json.ts';
-import { lackingAddons } from '../builds/heroku-push.ts';
+import { lackingAddons, ownVar } from '../builds/heroku-push.ts';
 import { setupConfig } from '../builds/setup-config.ts';
 import { appPath, lookUntil, unless } from './api-calls.ts';
 import { bareBuildpack, stackOf } from './describe-app.ts';
@@ -120,6 +120,9 @@ async function planAddons(
     }),
   );
   const lacking = lackingAddons(attached, addons);
+  const config = app.isNew === true || lacking.length === 0 ? {} : await api.get(`${path}/config-vars`);
+  const outside = lacking.filter((wish) => Object.hasOwn(config, ownVar(wish) ?? ''));
+  const due = lacking.filter((wish) => !outside.includes(wish));
   const services = lacking.length === 0 ? [] : (await api.get('/addon-services')).map(({ name }) => name);
   const serviceOf = ({ plan }: AddonWish): string => plan.split(':')[0] ?? '';
   const isOffered = (wish: AddonWish): boolean =>
@@ -133,14 +136,15 @@ async function planAddons(
       ).length === lacking.length,
   );
   return {
-    changes: lacking.filter(isOffered).map((wish, at) => {
+    changes: due.filter(isOffered).map((wish, at) => {
       const title = `Create the add-on ${wish.plan}${wish.as === null ? '' : ` as ${wish.as}`}`;
       return change(`addon:${wish.as ?? at}`, title, (to) => createAddon(to, wish));
     }),
     kept: unlisted.map(({ name, plan }) => `add-on ${name} ${plan}`.trim()),
-    warnings: lacking
-      .filter((wish) => !isOffered(wish))
-      .map((wish) => missingAddon(serviceOf(wish), app.name)),
+    warnings: [
+      ...outside.map((wish) => `The app has its own ${ownVar(wish)}, so it gets no add-on ${wish.plan}`),
+      ...due.filter((wish) => !isOffered(wish)).map((wish) => missingAddon(serviceOf(wish), app.name)),
+    ],
   };
 }
 

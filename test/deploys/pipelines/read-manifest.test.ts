@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readManifest } from '../../../agent/deploys/pipelines/read-manifest.ts';
+import { readManifest } from '../../../outside/read-manifest.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
 
 const NEVER = new AbortController().signal;

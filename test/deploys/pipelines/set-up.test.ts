@@ -71,6 +71,7 @@ class Stage implements AsyncDisposable {
   work(signal = NEVER): Promise<void> {
     const parts: SetUpParts = {
       localPeer: this.localPeer,
+      clientAs: () => Promise.reject(new Error('Only the key kith needs the API')),
       blobs: { fetch: async () => {}, path: (id) => this.#blobs.path(id) },
       builds: { run: async (request) => this.#build(request as BuildRequest) },
       releases: {

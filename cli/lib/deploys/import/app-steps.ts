@@ -63,17 +63,16 @@ function resolveVar(value: WantedVar | null, here: Readonly<Record<string, strin
   return url === undefined ? null : aliasUrl(value, url);
 }
 
-/** The stack, the buildpacks and the source's other settings, either before or after the release. */
-export function requestSteps(move: Move, hasCode: boolean): readonly Step[] {
-  return [...buildSettings(move), ...move.app.settings]
-    .filter(({ needsCode = false }) => needsCode === hasCode)
-    .flatMap(({ title, method, path, body, isOptional = false }) =>
+/** The stack, the buildpacks and the source's other settings. */
+export function requestSteps(move: Move): readonly Step[] {
+  return [...buildSettings(move), ...move.app.settings].flatMap(
+    ({ title, method, path, body, isOptional = false }) =>
       ifChanged(move, `setting:${title}`, body, {
         title: `Set the ${title}`,
         isOptional,
         run: () => move.context.api.replay(method, path.replace(':app', move.state.name), body),
       }),
-    );
+  );
 }
 
 function buildSettings(move: Move): readonly SourceSetting[] {

@@ -7,6 +7,7 @@ import { copies, dataNames, previewCopies } from './data-steps.ts';
 import { describeFormation, scale, sizeHere, untilUp } from './formation.ts';
 import { ImportState } from './import-state.ts';
 import { fingerprint, type ImportOptions, type Move, type Step } from './move.ts';
+import { partSteps } from './part-steps.ts';
 import { settingSteps } from './setting-steps.ts';
 import type { Source, SourceApp } from './source.ts';
 import { shareSteps, volumeSteps } from './volume-steps.ts';
@@ -86,11 +87,13 @@ function stepsOf(move: Move): Omit<Plan, 'move'> {
   return {
     storage: [...createSteps(move), ...closeSteps(move), ...addonSteps(move), ...volumeSteps(move), ...data],
     rest: [
-      ...[attachSteps, shareSteps, configSteps, settingSteps, historySteps].flatMap((steps) => steps(move)),
-      ...requestSteps(move, false),
+      ...[attachSteps, shareSteps, configSteps].flatMap((steps) => steps(move)),
+      ...partSteps(move, 'before'),
+      ...[settingSteps, historySteps].flatMap((steps) => steps(move)),
+      ...requestSteps(move),
       ...stackSteps(move),
       ...code,
-      ...requestSteps(move, true),
+      ...partSteps(move, 'after'),
       ...previewSteps(move, data.length + code.length > 0),
     ],
   };

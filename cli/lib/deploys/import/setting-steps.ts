@@ -1,7 +1,5 @@
-import { FEATURES } from '../../../../src/api/feature.ts';
 import type { LogDrainResource } from '../../../../src/api/monitoring/log-drain.ts';
 import { changesOf, fingerprint, type Move, type Step } from './move.ts';
-import type { SourceJob } from './source.ts';
 import { orAbsent } from '../../api/or-absent.ts';
 import { unchecked } from '../../api/unchecked.ts';
 
@@ -15,9 +13,9 @@ type Collection<T> = {
   readonly remove: (name: string) => Promise<unknown>;
 };
 
-/** Steps for the settings that were added, changed or removed at the source. */
+/** Steps for the settings that no set-up holds, if they were added, changed or removed at the source. */
 export function settingSteps(move: Move): readonly Step[] {
-  return [domains, drains, collaborators, features, pipeline, jobs].flatMap((steps) => steps(move));
+  return [drains, collaborators, pipeline].flatMap((steps) => steps(move));
 }
 
 function stepsOf<T>({ state }: Move, collection: Collection<T>): readonly Step[] {
@@ -37,17 +35,6 @@ function stepsOf<T>({ state }: Move, collection: Collection<T>): readonly Step[]
       run: () => collection.set(name, value),
     })),
   ];
-}
-
-function domains(move: Move): readonly Step[] {
-  const { api } = move.context;
-  const path = `${move.state.path}/domains` as const;
-  return stepsOf(move, {
-    kind: 'domain',
-    wanted: move.app.domains.map((name) => [name, true]),
-    set: async (hostname) => (await orAbsent(api.get(under(path, hostname)))) ?? api.post(path, { hostname }),
-    remove: (hostname) => api.delete(under(path, hostname)),
-  });
 }
 
 function drains(move: Move): readonly Step[] {
@@ -84,17 +71,6 @@ function collaborators(move: Move): readonly Step[] {
   });
 }
 
-function features(move: Move): readonly Step[] {
-  const turn = (name: string, enabled: boolean): Promise<unknown> =>
-    move.context.api.patch(`${move.state.path}/features/${name}`, { enabled });
-  return stepsOf(move, {
-    kind: 'feature',
-    wanted: FEATURES.filter(({ name }) => move.app.features.includes(name)).map(({ name }) => [name, true]),
-    set: turn,
-    remove: (name) => turn(name, false),
-  });
-}
-
 function pipeline(move: Move): readonly Step[] {
   const {
     context: { api },
@@ -116,24 +92,6 @@ function pipeline(move: Move): readonly Step[] {
       await api.post('/pipeline-couplings', { app: state.name, pipeline: id, stage: unchecked(stage) });
     },
     remove: leave,
-  });
-}
-
-function jobs(move: Move): readonly Step[] {
-  const { api } = move.context;
-  const path = `/kith${move.state.path}/jobs` as const;
-  // The command may contain a secret.
-  const nameOf = (job: SourceJob): string =>
-    `"${String(job['schedule'])}" (${fingerprint([job.command.trim(), job['time_zone'] ?? 'UTC'])})`;
-  const remove = async (name: string): Promise<void> => {
-    for (const job of await api.get(path))
-      if (job.source === 'user' && nameOf(job) === name) await api.delete(under(path, job.id));
-  };
-  return stepsOf(move, {
-    kind: 'scheduled job',
-    wanted: move.app.jobs.map((job) => [nameOf(job), job]),
-    set: (name, job) => remove(name).then(() => api.post(path, unchecked(job))),
-    remove,
   });
 }
 

@@ -1,4 +1,6 @@
 import type { Counts } from '../../../../src/data/databases/data-counts.ts';
+import type { KithFields } from '../../../../src/deploys/setups/kith-fields.ts';
+import type { Secrets } from '../../../../src/deploys/setups/setup-types.ts';
 import type { ImportedRelease } from '../../../../src/ledger/imports/import-types.ts';
 
 /**
@@ -55,6 +57,12 @@ export type SourceApp = {
   readonly code: readonly SourceCode[];
   /** Oldest first. */
   readonly releases: readonly ImportedRelease[];
+  /** What only another cluster has, apart from the fields above. */
+  readonly setup?: {
+    readonly kith: KithFields;
+    readonly singletons: readonly string[];
+    readonly secrets: Secrets;
+  };
   /** Other settings, as API requests that are safe to repeat. They are sent before the first release. */
   readonly settings: readonly SourceSetting[];
   /** The app stays closed here because of these. */
@@ -79,8 +87,6 @@ export type SourceSetting = {
   /** `:app` stands for the new app. */
   readonly path: string;
   readonly body: unknown;
-  /** Send it after the release instead, because it needs a process type. */
-  readonly needsCode?: boolean;
   /** If the cluster rejects it, warn and continue. */
   readonly isOptional?: boolean;
 };

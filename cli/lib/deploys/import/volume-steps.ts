@@ -1,7 +1,9 @@
 import type { ImportResource } from '../../../../src/api/import.ts';
 import { CliError } from '../../line/cli-error.ts';
-import { readShares, sharesPath, volumesPath } from '../../data/volumes.ts';
-import { ifChanged } from './app-steps.ts';
+import { dataParts, sharePart, unshare } from '../../../../src/deploys/setups/data-parts.ts';
+import { volumesPath } from '../../data/volumes.ts';
+import { targetOf } from '../setups/target.ts';
+import { stepOf } from './part-steps.ts';
 import { changesOf, fingerprint, type Move, type Step } from './move.ts';
 import type { SourceApp, SourceShare } from './source.ts';
 import { orAbsent } from '../../api/or-absent.ts';
@@ -23,35 +25,23 @@ export async function importOf({ context: { api } }: Move, id: string): Promise<
 /** Volumes that are gone at the source are only unmounted, because another one may need the path. */
 export function volumeSteps(move: Move): readonly Step[] {
   const { context, app, state } = move;
-  const wanted = new Map(app.volumes.map(({ name, mount }) => [name, mount]));
-  const unmounts = changesOf(state.progress.marks, 'volume', wanted).removed.map((name) => ({
+  const wanted = new Map(
+    app.volumes.map(({ name, mount, links }) => [
+      name,
+      { mount: mount === null ? undefined : `${mount.type}:${mount.path}`, links: links && [...links] },
+    ]),
+  );
+  const { set, removed } = changesOf(state.progress.marks, 'volume', wanted);
+  const loose = set.filter(
+    ([name, { mount }]) => mount === undefined && `volume:${name}` in state.progress.marks,
+  );
+  const unmounts = [...removed, ...loose.map(([name]) => name)].map((name) => ({
     title: `Unmount volume ${name}`,
     marks: { [`volume:${name}`]: null },
     run: () => orAbsent(context.api.patch(volumesPath(state.name, name), { mount: null })),
   }));
-  const setUps = app.volumes.flatMap(({ name, mount, links }) =>
-    ifChanged(move, `volume:${name}`, links === undefined ? mount : { mount, links }, {
-      title: `Set up volume ${name}`,
-      async run() {
-        const here =
-          (await orAbsent(context.api.get(volumesPath(state.name, name)))) ??
-          (await context.api.post(volumesPath(state.name), {
-            name,
-            peer: await volumeHost(move),
-            ...(links && { links: [...links] }),
-          }));
-        const missing = links?.find((link) => here.links?.includes(link) !== true);
-        if (missing !== undefined) {
-          throw new CliError(
-            `The volume "${name}" here lacks the link "${missing}", so the app would not find its database`,
-            {
-              hint: `Run \`kith volumes:destroy ${name} -a ${state.name}\`, and import again`,
-            },
-          );
-        }
-        await context.api.patch(volumesPath(state.name, name), { mount });
-      },
-    }),
+  const setUps = dataParts({ volumes: Object.fromEntries(wanted) }, {}).flatMap((part) =>
+    stepOf(move, part, async () => ({ volumePeer: await volumeHost(move) })),
   );
   return [...unshareSteps(move), ...unmounts, ...setUps];
 }
@@ -75,13 +65,12 @@ export function shareSteps(move: Move): readonly Step[] {
     title: `Mount volume ${share.volume.name} of ${share.volume.app.name} at ${place}`,
     marks: { [`share:${place}`]: fingerprint(share) },
     async run() {
-      const { type, path, read_only, volume } = share;
+      const { read_only, volume } = share;
       const owner = await importOf(move, volume.app.id);
       if (owner === undefined)
         throw new CliError(`A volume of "${volume.app.name}" is not here`, { hint: 'Import that app first' });
-      await unshare(move, place);
-      const body = { app: move.state.name, type, path, read_only };
-      await move.context.api.post(`${volumesPath(owner.app.name, volume.name)}/shares`, body);
+      const part = sharePart({ volume: `${owner.app.name}/${volume.name}`, mount: place, read_only });
+      await part.set(targetOf(move.context, move.state.name));
     },
   }));
 }
@@ -90,7 +79,7 @@ function unshareSteps(move: Move): readonly Step[] {
   return changedShares(move).removed.map((place) => ({
     title: `Unmount ${place}`,
     marks: { [`share:${place}`]: null },
-    run: () => unshare(move, place),
+    run: () => unshare({ api: move.context.api, app: move.state.name }, place),
   }));
 }
 
@@ -102,9 +91,4 @@ function changedShares({ app, state }: Move): ReturnType<typeof changesOf<Source
     'share',
     new Map(mounted.map((each) => [`${each.type}:${each.path}`, each])),
   );
-}
-
-async function unshare({ context: { api }, state }: Move, place: string): Promise<void> {
-  for (const { id, app, type, path } of await readShares(api, state.name))
-    if (app.name === state.name && `${type}:${path}` === place) await api.delete(sharesPath(state.name, id));
 }

@@ -7,7 +7,7 @@ import { closedPortNotes } from '../../../../src/api/routing/closed-port-notes.t
 import { portAccessAt } from '../../../../src/ledger/published-ports/port-access.ts';
 import { PORT_STEPS } from '../../../../src/hosts/upgrades/port-steps.ts';
 import { rangeText } from '../../../../src/ledger/published-ports/port-range.ts';
-import { parsePortSpec } from '../../../../src/network/routing/published/port-spec.ts';
+import { parsePortSpec } from '../../../../src/ledger/published-ports/port-spec.ts';
 import { isLoop } from '../../../../src/peer/routes/published-routes.ts';
 import { parsePortKey, writePortKey } from '../../../../src/network/routing/ports/port-key.ts';
 import { appId, clusterWithApp, createApp, deploy, sync, TestPeer } from '../../../ledger/builders.ts';

@@ -5,7 +5,7 @@ import { DUMP_MS } from '../../../data/databases/databases.ts';
 import { followRelease } from '../../push/follow-release.ts';
 import { CliError, UsageError } from '../../../line/cli-error.ts';
 import type { Context } from '../../../line/context.ts';
-import { COPY_MS, sharesPath, volumesPath } from '../../../data/volumes.ts';
+import { COPY_MS, parseMount, sharesPath, volumesPath } from '../../../data/volumes.ts';
 import { mapConfig } from '../map-config.ts';
 import type { Source, SourceApp, SourceCode, SourceData } from '../source.ts';
 import { spool } from '../spool.ts';
@@ -18,18 +18,10 @@ import { PlatformApi } from './platform-api.ts';
 import { listApps, readPlatformApp } from './read-app.ts';
 import { configInUse, identified, named } from './resources.ts';
 import { orAbsent } from '../../../api/or-absent.ts';
-import { withActiveLinks } from '../../../../../src/lib/limits/volume-links.ts';
 
 /** The states of dynos that cannot write. */
 const ENDED = ['crashed', 'idle'];
 
-const volume = named
-  .extend({
-    mount: z.object({ type: z.string(), path: z.string() }).nullable(),
-    links: z.string().array().optional(),
-    created_at: z.string(),
-  })
-  .transform(({ created_at: at, ...rest }) => ({ ...rest, createdAt: Date.parse(at) }));
 const appRef = z.object({ id: z.string(), name: z.string() });
 const share = z.object({
   app: appRef,
@@ -38,19 +30,7 @@ const share = z.object({
   path: z.string(),
   read_only: z.boolean(),
 });
-const job = z.object({
-  schedule: z.string(),
-  time_zone: z.string(),
-  command: z.string(),
-  type: z.string(),
-  size: z.string(),
-  timeout_seconds: z.int(),
-  concurrency_policy: z.string(),
-  at_most_once: z.boolean(),
-  skip_entrypoint: z.boolean().optional(),
-  source: z.string(),
-  paused: z.boolean().optional(),
-});
+const job = z.object({ paused: z.boolean().optional() });
 
 /** Another Kith cluster. Everything travels through its API, because only its dynos can reach its databases. */
 export async function clusterSource(
@@ -99,7 +79,7 @@ async function readApp(context: Context, api: PlatformApi, name: string): Promis
   );
   const path = `/kith/apps/${app.id}`;
   const jobs = await api.get(`${path}/jobs`, job.array());
-  const { settings, limits = [], unmatched } = await clusterSettings(api, app.id);
+  const { volumes, unmatched, ...settings } = await clusterSettings(api, app.id);
   const gitUrl = `${api.access.endpoint.base}/${app.name}.git`;
   const held = releases.find(({ status, fallback }) => status === 'succeeded' && fallback?.current === true);
   // The newest config vars may be the reason for the failure.
@@ -116,24 +96,22 @@ async function readApp(context: Context, api: PlatformApi, name: string): Promis
     ...common,
     config: inUse?.vars ?? common.config,
     hasKithStack: true,
-    limits,
+    ...settings,
     code:
       slug === null
         ? []
         : [transfer(context, api, `${path}/slugs/${slug.id}/transfer`), ...gitCode(api, gitUrl, slug.commit)],
-    jobs: jobs
-      .filter(({ source }) => source === 'user')
-      .map(({ source: _source, paused: _paused, ...fields }) => fields),
     hasPausedJobs: jobs.some(({ paused }) => paused === true),
-    volumes: withActiveLinks(await api.get(volumesPath(app.id), volume.array())).map((each) => ({
-      ...each,
+    volumes: Object.entries(volumes).map(([name, { mount, links }]) => ({
+      name,
+      mount: mount === undefined ? null : parseMount(mount),
+      links,
       stopsApp: true,
-      open: () => api.stream(`${volumesPath(app.id, each.name)}/backup`, COPY_MS).then(failOnStall),
+      open: () => api.stream(`${volumesPath(app.id, name)}/backup`, COPY_MS).then(failOnStall),
     })),
     shares: (await api.get(sharesPath(app.id), share.array())).flatMap((each) =>
       each.volume === null ? [] : [{ ...each, volume: each.volume }],
     ),
-    settings,
     unmatched: [...common.unmatched, ...unmatched, ...left, ...inClusterVars(common)],
   };
 }

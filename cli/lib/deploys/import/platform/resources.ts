@@ -72,8 +72,6 @@ export const formation = z.object({
   quantity: z.int(),
   size: z.string().nullish(),
   dyno_size: named.partial().nullish(),
-  singleton: z.boolean().optional(),
-  pin: z.unknown().optional(),
 });
 
 export const addon = z.object({ id: z.string(), name: z.string(), app: named, plan: named });

@@ -1,5 +1,5 @@
-import { PlatformError } from '../../../errors.ts';
-import { PORT_MAX, type PortRange } from '../../../ledger/published-ports/published-types.ts';
+import { PlatformError } from '../../errors.ts';
+import { PORT_MAX, type PortRange } from './published-types.ts';
 
 export type PortSpec = PortRange & { readonly inside: number | null };
 

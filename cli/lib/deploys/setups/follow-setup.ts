@@ -1,13 +1,13 @@
-import type { AppSetupResource } from '../../../src/api/pipelines/app-setup.ts';
-import { colouredText } from '../../../src/lib/text/visible-text.ts';
-import { orAbsent } from '../api/or-absent.ts';
-import { CliError } from '../line/cli-error.ts';
-import type { Context } from '../line/context.ts';
-import { poll, whilePending } from '../api/poll.ts';
-import type { World } from '../line/world.ts';
-import type { Screen } from '../print/screen.ts';
-import { shownOutput } from '../print/shown-output.ts';
-import { keyValue } from '../../../src/lib/text/overridden.ts';
+import type { AppSetupResource } from '../../../../src/api/pipelines/app-setup.ts';
+import { colouredText } from '../../../../src/lib/text/visible-text.ts';
+import { orAbsent } from '../../api/or-absent.ts';
+import { CliError } from '../../line/cli-error.ts';
+import type { Context } from '../../line/context.ts';
+import { poll, whilePending } from '../../api/poll.ts';
+import type { World } from '../../line/world.ts';
+import type { Screen } from '../../print/screen.ts';
+import { shownOutput } from '../../print/shown-output.ts';
+import { keyValue } from '../../../../src/lib/text/overridden.ts';
 
 /** Idle timeout. A quiet build does not trigger it, because the peer sends keep-alives. */
 const SILENCE_MS = 10 * 60_000;
@@ -44,9 +44,14 @@ function showPostdeploy(screen: Screen, { postdeploy }: AppSetupResource): void 
 
 /**
  * Prints a setup's build and postdeploy output and waits for the result.
+ * @param isQuiet leaves the warnings of a successful setup to the caller
  * @throws CliError if the setup fails
  */
-export async function followSetup(context: Context, id: string): Promise<AppSetupResource> {
+export async function followSetup(
+  context: Context,
+  id: string,
+  { isQuiet = false } = {},
+): Promise<AppSetupResource> {
   const { api, screen, world } = context;
   const path = `/app-setups/${id}` as const;
   const output = await poll(
@@ -67,6 +72,7 @@ export async function followSetup(context: Context, id: string): Promise<AppSetu
     hint: 'See `kith apps`',
   });
   showPostdeploy(screen, setup);
+  if (isQuiet && setup.status === 'succeeded') return setup;
   for (const warning of setup.warnings ?? []) screen.warn(warning);
   if (setup.status === 'succeeded') return setup;
   const details = setup.manifest_errors.map((error) => `app.json: ${error}`).join('\n');

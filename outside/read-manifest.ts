@@ -1,14 +1,10 @@
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { decodeText } from '../../../src/lib/text/decode-text.ts';
-import {
-  SOURCE_BYTES_MAX,
-  SOURCE_ENTRIES_MAX,
-  sourceTooLarge,
-} from '../../../src/deploys/builds/source-limits.ts';
-import { IncompleteTarError, readTar } from '../../../src/deploys/builds/read-tar.ts';
-import { gunzipped } from '../lib/gunzipped.ts';
-import { inFolder, partsOf } from '../../../src/deploys/builds/layout/paths.ts';
+import { decodeText } from '../src/lib/text/decode-text.ts';
+import { SOURCE_BYTES_MAX, SOURCE_ENTRIES_MAX, sourceTooLarge } from '../src/deploys/builds/source-limits.ts';
+import { IncompleteTarError, readTar } from '../src/deploys/builds/read-tar.ts';
+import { gunzipped } from './gunzipped.ts';
+import { inFolder, partsOf } from '../src/deploys/builds/layout/paths.ts';
 
 const NAME = 'app.json';
 const BYTES_MAX = 1024 * 1024;
