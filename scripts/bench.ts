@@ -4,6 +4,7 @@ import { benchDashboard } from './bench/dashboard.ts';
 import { benchDeploy } from './bench/deploy.ts';
 import { benchFailover } from './bench/failover.ts';
 import { benchFailoverSilent } from './bench/failover-silent.ts';
+import { benchForward } from './bench/forward.ts';
 import { benchHome } from './bench/home/home.ts';
 import { benchIdle } from './bench/idle.ts';
 import { benchLibrary, type LibrarySizes } from './bench/library/library.ts';
@@ -62,6 +63,7 @@ const BENCHES: Readonly<Record<string, (options: Options) => Promise<Finding>>> 
   idle: benchIdle,
   ports: benchPorts,
   'mysql-dump': benchMysqlDump,
+  forward: benchForward,
   sites: benchSites,
   'scale-logs': benchScaleLogs,
   'scale-search': benchScaleSearch,

@@ -41,6 +41,7 @@ import type { LocalPeer, PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { Releases } from '../../src/interfaces/releases.ts';
 import type { Repositories } from '../../src/interfaces/repositories.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
+import type { Runtime } from '../../src/interfaces/runtime.ts';
 import type { Servers } from '../../src/interfaces/servers.ts';
 import type { SiteLinks } from '../../src/interfaces/site-links.ts';
 import type { LocalStack } from '../../src/interfaces/stack.ts';
@@ -82,6 +83,7 @@ const WARNING_HEADER = 'X-Heroku-Warning';
 /** The parts of the agent that handlers call. */
 export type ApiServices = {
   readonly localPeer: LocalPeer;
+  readonly runtime: Pick<Runtime, 'internalHost'>;
   readonly logs: Logs;
   readonly outages: Outages;
   readonly incidents: Incidents;

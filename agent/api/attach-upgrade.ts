@@ -59,7 +59,7 @@ export function keepAlive(socket: Duplex): void {
  * Pipes a client and a process into each other. End of input has its own frame, so the end of the client's stream means
  * that it disconnected. The process's stream is then flushed and destroyed.
  */
-function join(client: Duplex, { stream, ended }: AttachSession): void {
+function join(client: Duplex, { stream, ended, isRaw }: AttachSession): void {
   client.on('error', () => client.destroy());
   client.once('end', () => {
     stream.end(() => stream.destroy());
@@ -72,7 +72,7 @@ function join(client: Duplex, { stream, ended }: AttachSession): void {
   stream.pipe(client);
   onAbort(ended, stream, (error) => {
     stream.unpipe(client);
-    client.write(encodeFrame(FRAME.error, error.toRecord()));
+    if (!isRaw) client.write(encodeFrame(FRAME.error, error.toRecord()));
   });
 }
 

@@ -85,6 +85,7 @@ const LAYOUT: Folder = {
   'build-cache': { '.sum-*': 'file', '.layers': {}, '.work': { bin: {} }, [ID]: 'data' },
   'compile-cache': {},
   docker: {
+    doors: {},
     files: {},
     hosts: FILES,
     launch: {},

@@ -28,7 +28,7 @@ import type {
 } from '../../src/interfaces/local-peer.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
-import type { ExecSpec } from '../../src/interfaces/runtime.ts';
+import type { DynoPort, ExecSpec } from '../../src/interfaces/runtime.ts';
 import type { Store } from '../../src/interfaces/store.ts';
 import { slugForCommand } from '../../src/ledger/releases/type-images.ts';
 import { containerRulesOf } from '../../src/ledger/containers/container-of.ts';
@@ -41,7 +41,7 @@ import type { Inside } from '../dynos/one-offs/inside.ts';
 import { serverCodeFor } from '../dynos/one-offs/server-code.ts';
 import { mustBeFree } from '../dynos/one-offs/one-off-volumes.ts';
 import { ONE_OFF_TYPE, type OneOffs } from '../dynos/one-offs/one-offs.ts';
-import { copyRemotely, execRemotely } from '../dynos/one-offs/remote-inside.ts';
+import { connectRemotely, copyRemotely, execRemotely } from '../dynos/one-offs/remote-inside.ts';
 import { hasHeardOf } from '../dynos/one-offs/has-heard-of.ts';
 import { madeBefore } from '../dynos/one-offs/took-one-offs.ts';
 import { startOnFirst, stopOneOffService, type RemoteRequest } from '../dynos/one-offs/remote-one-offs.ts';
@@ -262,6 +262,11 @@ export class AgentPeer implements LocalPeer {
     return place.peer === this.self
       ? inside.copyOut(place, path, user)
       : copyRemotely(mesh, place, path, user);
+  }
+
+  connectTo(place: DynoPlace, port: DynoPort): Promise<Duplex> {
+    const { mesh, inside } = this.#parts;
+    return place.peer === this.self ? inside.connect(place, port) : connectRemotely(mesh, place, port);
   }
 
   usage(app: AppId): Promise<readonly DynoUsage[]> {

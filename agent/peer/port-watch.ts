@@ -1,18 +1,15 @@
-import { readdir, readlink } from 'node:fs/promises';
 import type { DynoEvent } from '../../src/dynos/life/types.ts';
 import type { WantedSlot } from '../../src/dynos/placement/types.ts';
 import type { DynoId } from '../../src/ids.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
-import { hostOf, type BoundSocket } from '../../src/network/routing/published/socket-table.ts';
-import { familyOf, listProcesses } from '../lib/processes/process-tree.ts';
-import { boundSockets } from '../network/lib/bound-sockets.ts';
+import { hostOf } from '../../src/network/routing/published/socket-table.ts';
+import { boundSockets, heldBy } from '../lib/processes/bound-sockets.ts';
 
 /** Most dynos are up by then, and cost only a timer. */
 const FIRST_LOOK_MS = 3_000;
 /** The pause between looks is this share of the wait so far, because a start may take hours. */
 const PAUSE_SHARE = 0.2;
 const [PAUSE_MS_MIN, PAUSE_MS_MAX] = [2_000, 30_000];
-const FILES_MAX = 5_000;
 /** The Engine's name server listens inside each container's network. */
 const DOCKER_DNS = '127.0.0.11';
 
@@ -71,15 +68,4 @@ export class PortWatch {
       places: [...distinct.values()].filter(({ host }) => host !== DOCKER_DNS),
     };
   }
-}
-
-async function heldBy(leader: number, sockets: readonly BoundSocket[]): Promise<readonly BoundSocket[]> {
-  const links = new Set<string>();
-  let left = FILES_MAX;
-  for (const pid of familyOf(leader, listProcesses())) {
-    const files = (await readdir(`/proc/${pid}/fd`).catch(() => [])).slice(0, left);
-    left -= files.length;
-    for (const file of files) links.add(await readlink(`/proc/${pid}/fd/${file}`).catch(() => ''));
-  }
-  return sockets.filter(({ inode }) => links.has(`socket:[${inode}]`));
 }

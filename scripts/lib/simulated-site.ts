@@ -1,5 +1,5 @@
 import { newSeed, signerOf } from '../../agent/sites/lib/link-keys.ts';
-import { Connection } from '../../agent/sites/link/connection.ts';
+import { Connection } from '../../outside/channels/connection.ts';
 import { dialLink, exchangeVerdicts, greet } from '../../agent/sites/link/handshake.ts';
 import { ORDER_BYTES_MAX, pack, unpack, type Parts } from '../../agent/sites/link/packing.ts';
 import { answering, answerRequest, askOver } from '../../agent/sites/link/requests.ts';

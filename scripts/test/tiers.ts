@@ -95,9 +95,9 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
   ],
   dynos: [
     'browser/running',
-    'cluster/{formation,health,inside,jobs,lifecycle,policies,run,sleep}',
+    'cluster/{formation,forward,health,inside,jobs,lifecycle,policies,run,sleep}',
     'docker/{cluster,containers,disk-*,docker-runtime,engine-death*,health,isolation,run-in-container,toolbox}',
-    'docker/{damaged-images,journeys/damage}',
+    'docker/{damaged-images,forward,journeys/damage}',
     'dynos/runtimes/{keeper,process-runtime}',
     'sim/{jobs,memory,near-database,patches,sleep}',
   ],

@@ -8,7 +8,7 @@ import type { FolderCheck } from './host-folders.ts';
 import type { Command, CommandContext } from '../ledger/command.ts';
 import type { Op } from '../ledger/op.ts';
 import type { View } from '../ledger/view.ts';
-import type { DynoSpec, ExecSpec } from './runtime.ts';
+import type { DynoPort, DynoSpec, ExecSpec } from './runtime.ts';
 import type { When } from './when.ts';
 import type { Unplaced } from '../dynos/placement/types.ts';
 import type { Examination, Focus } from '../monitoring/problems/problem-types.ts';
@@ -133,6 +133,8 @@ export interface LocalPeer {
   execIn(place: DynoPlace, spec: ExecSpec, context: CommandContext): Promise<Duplex>;
   /** Streams a file or folder from a running dyno as a tar archive. Rejects with `not_found` if it is missing. */
   copyFrom(place: DynoPlace, path: string, context: CommandContext): Promise<Readable>;
+  /** Connects to a TCP port of a running dyno on any peer. Rejects with `not_found` if it does not listen there. */
+  connectTo(place: DynoPlace, port: DynoPort): Promise<Duplex>;
   /** The current resource usage of the app's dynos. Omits peers that time out. */
   usage(app: AppId): Promise<readonly DynoUsage[]>;
   /** Stops a dyno on any peer. A formation dyno is then restarted; a one-off dyno is not. */

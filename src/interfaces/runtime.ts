@@ -87,6 +87,9 @@ export type LeftFiles = (path: string, kind: 'file' | 'folder') => Promise<Reada
 /** Where this peer's router finds a web dyno. */
 export type DynoAddress = { readonly host: string; readonly port: number };
 
+/** `PORT` stands for the dyno's $PORT, which changes at each start. */
+export type DynoPort = number | 'PORT';
+
 /** Ports on which the router serves clients. `host` is the address that it listens on, such as `::`. */
 export type RouterPort = {
   readonly host: string;
@@ -246,6 +249,12 @@ export interface Runtime extends AsyncDisposable {
    * Streams a dyno's file or folder as a tar archive, under its base name. Rejects with `not_found` if it is missing.
    */
   copyOut(dyno: DynoId, path: string): Promise<Readable>;
+  /**
+   * Connects to a TCP port of a dyno, even on its loopback. In the host's network, the dyno itself must listen there.
+   * Rejects with `not_found` if the dyno is gone.
+   * @returns null if the dyno does not listen on that port
+   */
+  connect?(dyno: DynoId, port: DynoPort): Promise<Duplex | null>;
   /** Looks for data in a dyno's own files, in another process and within a time limit. Null if the dyno is gone. */
   scanFiles?(dyno: DynoId): Promise<FileScan | null>;
   /** Opens the files of a dyno that has exited, even under an earlier agent. Null while it runs. */

@@ -8,3 +8,5 @@ export const OLDEST_FORMAT = 23;
 export const OLDEST_RELEASE = '0.24.0';
 /** The first version with exact restores, and with safe defaults in place of warnings. */
 export const FORMAT_WITH_SAFE_DEFAULTS = 24;
+/** The first version whose peers connect each other to the ports of their dynos. */
+export const FORMAT_WITH_FORWARDS = 24;

@@ -114,6 +114,7 @@ export async function startApi(
     ...services,
     blobs,
     builds,
+    runtime: { internalHost: '127.0.0.1' },
     incidents: { drafts: async () => [] },
     outages: { unrecorded: () => ({ away: [], reports: [] }) },
     metrics: {

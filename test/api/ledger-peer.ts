@@ -1,5 +1,5 @@
 import { randomBytes, randomUUID } from 'node:crypto';
-import { Readable, type Duplex } from 'node:stream';
+import { PassThrough, Readable, type Duplex } from 'node:stream';
 import { Changes } from '../../agent/lib/waiting/changes.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { DynoUsage } from '../../src/lib/reports/dyno-usage.ts';
@@ -176,6 +176,11 @@ export class LedgerPeer implements LocalPeer {
   async copyFrom(place: DynoPlace, path: string): Promise<Readable> {
     this.copies.push({ place, path });
     return this.archive();
+  }
+
+  /** The dyno echoes what it gets. */
+  async connectTo(): Promise<Duplex> {
+    return new PassThrough();
   }
 
   async usage(): Promise<readonly DynoUsage[]> {

@@ -194,6 +194,8 @@ deploy         read            GET    /kith/apps/:app/slugs/:slug/transfer
 admin          global          PUT    /kith/slug-transfers/:target
 operate        write           PUT    /kith/apps/:app/job-pause
 operate        read-protected  GET    /kith/apps/:app/dynos/:dyno/copy
+operate        write-protected POST   /kith/apps/:app/dynos/:dyno/forwards
+operate        write-protected POST   /kith/apps/:app/addons/:addon/forwards
 operate        write-protected POST   /kith/apps/:app/jobs
 view           read            GET    /kith/apps/:app/jobs
 operate        write           DELETE /kith/apps/:app/jobs/:job

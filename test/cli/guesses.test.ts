@@ -120,6 +120,8 @@ describe('with a cluster', () => {
     ['run -v pg:/data postgres', 2, 'volumes:mount NAME worker:/PATH -a postgres'],
     ['run --name shop nginx', 2, 'deploy nginx -a NEW'],
     ['run --rm -it shop bash', 2, 'run -a shop bash'],
+    ['pg:forward -a shop', 127, 'ps:forward -a shop'],
+    ['port-forward shop 9229', 127, 'ps:forward LOCAL:REMOTE -a shop'],
     ['cp logo.png shop:/data', 127, 'ps:copy FILE -a shop'],
     ['container prune', 127, 'peers:collect'],
     ['rollout undo deployment/shop', 127, 'rollback -a shop'],

@@ -236,6 +236,7 @@ export const JSON_LINES: readonly string[] = [
 export const WITHOUT_JSON: Readonly<Record<string, readonly string[]>> = {
   'prints the output of another program': ['run', 'ps:exec', 'pg:psql', 'mysql:cli', 'redis:cli', 'heroku'],
   'is read by git or a shell': ['git:credentials', 'git:transport', 'completion'],
+  'runs until it is stopped': ['ps:forward'],
   'prints a help page': ['help'],
   'needs another agent': ['agent', 'join', 'peers:drain', 'peers:remove', 'exposed:dismiss'],
   'needs a receiver of messages': ['notify:add', 'notify:test', 'notify:remove'],

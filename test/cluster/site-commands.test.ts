@@ -10,6 +10,7 @@ import { unpackBatch } from '../../agent/sites/logs/batch.ts';
 import { Context } from '../../cli/lib/line/context.ts';
 import { processWorld } from '../../cli/lib/line/world.ts';
 import { eventually } from '../helpers/eventually.ts';
+import { exchange, forwardAt, unusedPort } from '../helpers/forwards.ts';
 import { linkSite, siteWhen } from '../helpers/sites.ts';
 import { answers, deploy, writeApp } from './apps.ts';
 import { useCluster, WAIT_MS } from './cluster.ts';
@@ -48,6 +49,13 @@ test('files pass through the office in both directions', async () => {
   await atLeeds(`volumes:restore data ${file} --confirm data`);
   expect(await atLeeds('ps:exec', 'cksum data/sales')).toBe(sum);
   expect(await atLeeds('backups')).toContain('Earlier copy');
+});
+
+test("a local port leads through the office to the site's dyno", async () => {
+  const local = await unusedPort();
+  using _ = await forwardAt(office, `${local}:PORT -a till --site leeds`);
+  expect(String(await exchange(local, 'GET / HTTP/1.0\r\n\r\n'))).toMatch(/^HTTP\S+ 200/);
+  await expect.poll(() => box.kith(till('logs')), { timeout: WAIT_MS }).toContain('Forwarding to port');
 });
 
 test('a custom domain is added and removed at the site only', async () => {

@@ -12,6 +12,7 @@ import { WindowsPc } from '../client/windows-pc.ts';
 import { answers, formationMet } from '../cluster/apps.ts';
 import { NO_POLICY, QUICK_RELEASES, SOON, useCluster } from '../cluster/cluster.ts';
 import { writeFiles, type Files } from '../deploys/compose/folder.ts';
+import { exchange, unusedPort } from '../helpers/forwards.ts';
 import { startRegistry, webImage, type TestRegistry } from '../helpers/images.ts';
 
 const BLOG = 'C:\\My Projects\\blog';
@@ -105,6 +106,15 @@ test('logs --tail streams in a console until Ctrl-C', async () => {
   await terminal.shows(/heroku/);
   await ash.request('blog', '/later');
   await terminal.shows(/later/);
+  terminal.type('\x03');
+  await terminal.ended;
+});
+
+test('ps:forward leads to a dyno until Ctrl-C', async () => {
+  const local = await unusedPort();
+  using terminal = pc.openConsole('kith', 'ps:forward', `${local}:PORT`, '-a', 'blog');
+  await terminal.shows(/Ctrl-C/);
+  expect(String(await exchange(local, 'GET / HTTP/1.0\r\n\r\n'))).toContain('200 OK');
   terminal.type('\x03');
   await terminal.ended;
 });

@@ -2,7 +2,7 @@ import { duplexPair } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Connection } from '../../agent/sites/link/connection.ts';
+import { Connection } from '../../outside/channels/connection.ts';
 import { pack, unpack } from '../../agent/sites/link/packing.ts';
 import { isLinkAddress } from '../../src/ledger/sites/site-bodies.ts';
 import { encodeFrame, frameReader } from '../../src/sites/link/frames.ts';

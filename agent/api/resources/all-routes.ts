@@ -37,6 +37,7 @@ import { protectionRoutes } from './protection.ts';
 import { followerRoutes } from './followers.ts';
 import { formationRoutes } from './formation.ts';
 import { kithAppRoutes } from './kith-apps.ts';
+import { forwardRoutes } from '../forwards/routes.ts';
 import { insideRoutes } from './inside.ts';
 import { jobRoutes } from './jobs.ts';
 import { importRoutes } from './imports.ts';
@@ -121,6 +122,7 @@ const RESOURCES: readonly Route[] = [
   ...dynoRoutes,
   ...oneOffRoutes,
   ...insideRoutes,
+  ...forwardRoutes,
   ...jobRoutes,
   ...importRoutes,
   ...projectRoutes,

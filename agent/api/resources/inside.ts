@@ -17,7 +17,7 @@ import { knownSlots, stopsFirst } from '../../../src/dynos/placement/wanted.ts';
 import { reportedSleep } from '../../../src/lib/reports/reported-sleep.ts';
 
 /** Enough for a usual restart, and less than the 30 s after which some clients give up. */
-const RESTART_MS = 20_000;
+export const RESTART_MS = 20_000;
 
 export const insideRoutes = [route(dynoEndpoints.exec, exec), route(dynoEndpoints.copy, copy)];
 
@@ -85,7 +85,7 @@ async function enter<T>(
 }
 
 /** A dyno that must stop before its successor starts is not listed in between, for example after a volume's backup. */
-function isExpected(request: ApiRequest, { id }: App): boolean {
+export function isExpected(request: ApiRequest, { id }: App): boolean {
   const { localPeer } = request.api;
   const app = localPeer.view().apps.get(id);
   if (app === undefined || reportedSleep(app, localPeer.peers()) !== null) return false;
@@ -95,7 +95,7 @@ function isExpected(request: ApiRequest, { id }: App): boolean {
 }
 
 /** Finds a dyno by id or name. If two share the name during a replacement, prefers the one that is up. */
-function mustFindRunning(request: ApiRequest, app: App): RunningDyno {
+export function mustFindRunning(request: ApiRequest, app: App): RunningDyno {
   const asked = request.param('dyno');
   const found = findDynos(runningDynos(app, request.peers()), asked);
   if (found.length === 0 && reportedSleep(app, request.peers()) !== null) {

@@ -1,10 +1,10 @@
-import { pipeline, Transform, type Readable } from 'node:stream';
+import { pipeline, Transform, type Duplex, type Readable } from 'node:stream';
 import type { Logger } from 'pino';
 import { PlatformError } from '../../../src/errors.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
 import type { DynoPlace } from '../../../src/interfaces/local-peer.ts';
 import type { Logs } from '../../../src/interfaces/logs.ts';
-import type { ExecSession, ExecSpec, Runtime } from '../../../src/interfaces/runtime.ts';
+import type { DynoPort, ExecSession, ExecSpec, Runtime } from '../../../src/interfaces/runtime.ts';
 import { splitsOutput } from '../lib/splits-output.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { AttachStream } from './attach-stream.ts';
@@ -21,13 +21,13 @@ const EXECS_MAX = 100;
 const COPIES_MAX = 10;
 
 export type InsideParts = {
-  readonly runtime: Pick<Runtime, 'exec' | 'copyOut'>;
+  readonly runtime: Pick<Runtime, 'exec' | 'copyOut' | 'connect'>;
   readonly logs: Pick<Logs, 'append'>;
   readonly tasks: Tasks;
   readonly log: Logger;
 };
 
-/** Commands and copies inside the dynos of this peer, for `ps:exec` and `ps:copy`. */
+/** Commands, copies and connections inside the dynos of this peer, for `ps:exec`, `ps:copy` and `ps:forward`. */
 export class Inside {
   readonly #parts: InsideParts;
   #execs = 0;
@@ -102,6 +102,21 @@ export class Inside {
       this.#copies -= 1;
       throw byName(error, place, path);
     }
+  }
+
+  /** Rejects with `not_found` if the dyno is missing, or does not listen on the port. */
+  async connect(place: DynoPlace, port: DynoPort): Promise<Duplex> {
+    const socket = await within(
+      this.#parts.runtime.connect?.(place.dyno, port) ?? Promise.resolve(null),
+      BEGIN_MS,
+      () => tooSlow(place),
+      (late) => late?.destroy(),
+    ).catch((error: unknown) => {
+      throw byName(error, place, null);
+    });
+    if (socket !== null) return socket;
+    const where = port === 'PORT' ? '$PORT' : `port ${port}`;
+    throw new PlatformError('not_found', `"${place.name}" does not listen on ${where}`, { resource: 'port' });
   }
 
   #say({ app, name }: DynoPlace, text: string): void {

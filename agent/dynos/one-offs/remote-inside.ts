@@ -3,9 +3,10 @@ import { z } from 'zod';
 import type { AppId, DynoId, PeerId } from '../../../src/ids.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
 import { dynoExec, PATH_CHARS_MAX } from '../../../src/api/endpoints/dynos.ts';
+import { dynoPort } from '../../../src/api/endpoints/forwards.ts';
 import type { DynoPlace } from '../../../src/interfaces/local-peer.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
-import type { ExecSpec } from '../../../src/interfaces/runtime.ts';
+import type { DynoPort, ExecSpec } from '../../../src/interfaces/runtime.ts';
 import { openStream, type AskingMesh } from '../../lib/peer-service/ask.ts';
 import { serveStream } from '../../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../../lib/peer-service/service.ts';
@@ -36,6 +37,7 @@ const copyShape = z.object({
   path: z.string().min(1).max(PATH_CHARS_MAX),
   user: z.string().max(320),
 });
+const connectShape = z.object({ place: placeShape, port: dynoPort });
 
 const execService: PeerService<z.infer<typeof execShape>> = {
   name: 'exec',
@@ -48,6 +50,11 @@ const copyService: PeerService<z.infer<typeof copyShape>> = {
   request: copyShape,
   reply: anyReply,
   replyFormat: 'flat',
+};
+const connectService: PeerService<z.infer<typeof connectShape>> = {
+  name: 'connect',
+  request: connectShape,
+  reply: anyReply,
 };
 
 /** Runs a command inside a dyno on another peer. */
@@ -76,10 +83,20 @@ export async function copyRemotely(
   return channel;
 }
 
+/** Connects to a port of a dyno on another peer. */
+export async function connectRemotely(mesh: AskingMesh, place: DynoPlace, port: DynoPort): Promise<Duplex> {
+  const request = { place, port };
+  return (await openStream(mesh, place.peer, connectService, request, { withinMs: ANSWER_MS })).channel;
+}
+
 export function serveInside(mesh: Pick<Mesh, 'serve'>, inside: Inside): void {
   serveStream(mesh, execService, async ({ place, spec, user }) => ({
     reply: null,
     both: await inside.exec(place, spec, user),
+  }));
+  serveStream(mesh, connectService, async ({ place, port }) => ({
+    reply: null,
+    both: await inside.connect(place, port),
   }));
   serveStream(mesh, copyService, async ({ place, path, user }) => ({
     reply: null,

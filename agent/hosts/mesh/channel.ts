@@ -1,6 +1,6 @@
 import type { Stream } from '@libp2p/interface';
 import type { LinkPace } from '../../../src/lib/limits/link-pace.ts';
-import { TwoWayStream } from '../../lib/two-way-stream.ts';
+import { TwoWayStream } from '../../../outside/channels/two-way-stream.ts';
 import { Flow } from './flow.ts';
 
 /**

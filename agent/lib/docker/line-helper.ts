@@ -46,9 +46,9 @@ function helperOf(options: ContainerCreateOptions): ContainerCreateOptions {
   // Docker's AppArmor profile hides all processes that have another profile or none, as in a privileged container.
   const profile = options.HostConfig?.PidMode === 'host' ? ['apparmor=unconfined'] : [];
   return {
+    User: '0:0',
     ...options,
     Cmd: [],
-    User: '0:0',
     AttachStdin: true,
     AttachStdout: true,
     HostConfig: {

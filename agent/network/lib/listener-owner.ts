@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import type { Protocol } from '../../../src/ledger/published-ports/published-types.ts';
 import { addressBytes } from '../../../src/network/routing/published/proxy-header.ts';
 import { isWildcard, type BoundSocket } from '../../../src/network/routing/published/socket-table.ts';
-import { boundSockets } from './bound-sockets.ts';
+import { boundSockets } from '../../lib/processes/bound-sockets.ts';
 
 /** Programs that usually hold a port, by the name of their process. Linux cuts that to 15 characters. */
 const USUAL: Readonly<Record<number, readonly string[]>> = {

@@ -9,7 +9,7 @@ import type { RouteTable } from '../../../src/network/routing/table.ts';
 import { HelperError, type NetworkHelper } from '../lib/network-helper/client.ts';
 import { hostNetworks } from '../lib/network-helper/host-networks.ts';
 import { DOCKER_DROPS_FORWARDS, LEASE_SECONDS } from '../lib/network-helper/requests.ts';
-import { boundSockets } from '../lib/bound-sockets.ts';
+import { boundSockets } from '../../lib/processes/bound-sockets.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import type { KeptChore } from '../../lib/chores/chore-types.ts';
 import type { Chores } from '../../lib/chores/chores.ts';

@@ -17,7 +17,7 @@ import { openStream } from '../../lib/peer-service/ask.ts';
 import { serveStream } from '../../lib/peer-service/serve.ts';
 import type { PeerService } from '../../lib/peer-service/service.ts';
 import { closeSignal } from '../../lib/waiting/close-signal.ts';
-import type { Connection } from './connection.ts';
+import type { Connection } from '../../../outside/channels/connection.ts';
 import { dialLink } from './handshake.ts';
 import type { LinkParts } from './link-parts.ts';
 import type { Notebook } from './notebook.ts';

@@ -7,7 +7,7 @@ import type { PublicKey, SiteId } from '../../../src/ledger/sites/site-types.ts'
 import type { Speaker } from '../../../src/sites/link/messages.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
-import type { Connection } from './connection.ts';
+import type { Connection } from '../../../outside/channels/connection.ts';
 import type { AgentSiteLinks, Served } from './site-links.ts';
 
 export type LinkParts = {

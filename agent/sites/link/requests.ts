@@ -9,7 +9,7 @@ import { readHead } from '../../lib/peer-service/read-head.ts';
 import { formatReply, parseReply } from '../../lib/peer-service/reply-line.ts';
 import { sendJson } from '../../lib/processes/json-lines.ts';
 import { closeSignal } from '../../lib/waiting/close-signal.ts';
-import type { Connection } from './connection.ts';
+import type { Connection } from '../../../outside/channels/connection.ts';
 import type { Opened, Served } from './site-links.ts';
 
 /** The largest order takes this long at 25 kbit/s. */

@@ -3,7 +3,7 @@ import { findLink, mustFindLink } from '../../../src/ledger/sites/links.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import { HANDSHAKE_BYTES, wireBytes } from '../../../src/sites/link/costs.ts';
 import { END } from '../../../src/sites/link/messages.ts';
-import { Connection } from './connection.ts';
+import { Connection } from '../../../outside/channels/connection.ts';
 import type { LinkParts, Session } from './link-parts.ts';
 import type { Notebook } from './notebook.ts';
 import { OfficeEnd } from './office-end.ts';

@@ -62,6 +62,11 @@ export class Client implements ApiClient {
     return this.#endpoint;
   }
 
+  /** For a command that runs for hours, after it has lost its peer. */
+  forgetPeer(): void {
+    this.#finder.forget();
+  }
+
   /** Adds headers to every request, until the result is disposed. */
   addHeaders(headers: () => OutgoingHttpHeaders): Disposable {
     this.#addedHeaders = headers;

@@ -43,6 +43,12 @@ export class PeerFinder {
     return endpointLabel(await this.#found) !== endpointLabel(failed);
   }
 
+  /** Makes the next request check the peers again, even if none responded last time. */
+  forget(): void {
+    this.#found = null;
+    this.#isFutile = false;
+  }
+
   async #find(): Promise<Endpoint> {
     const first = this.#first;
     if (first.kind === 'unix' || first.cluster === undefined) return first;

@@ -65,6 +65,7 @@ import type { rolloutEndpoints } from './rollouts.ts';
 import type { schemaEndpoints } from './schema.ts';
 import type { selfTestEndpoints } from './self-tests.ts';
 import type { serviceNameEndpoints } from './service-names.ts';
+import type { forwardEndpoints } from './forwards.ts';
 import type { siteTunnelEndpoints } from './site-tunnels.ts';
 import type { slugEndpoints } from './slugs.ts';
 import type { sniEndpointEndpoints, acmEndpoints } from './sni-endpoints.ts';
@@ -152,6 +153,7 @@ type Group =
   | typeof schemaEndpoints
   | typeof selfTestEndpoints
   | typeof serviceNameEndpoints
+  | typeof forwardEndpoints
   | typeof siteTunnelEndpoints
   | typeof slugEndpoints
   | typeof sniEndpointEndpoints

@@ -29,7 +29,7 @@ export function offeredPorts(lines: readonly string[]): readonly HostListener[] 
   );
 }
 
-function parseListener(line: string): readonly HostListener[] {
+export function parseListener(line: string): readonly HostListener[] {
   const match = /^(tcp|udp) ([\dA-F]{8}|[\dA-F]{32}):([\dA-F]{4}) (\S+)$/.exec(line);
   if (match === null) return [];
   const [, protocol, address = '', port = '', container = ''] = match;

@@ -17,6 +17,8 @@ export type ServerKind = {
   /** The add-on's var that holds its URL. */
   readonly configVar: string;
   readonly urlScheme: string;
+  /** The port of a URL that names none. */
+  readonly defaultPort: number;
   /** What follows the port in the administrator's URL. */
   readonly adminPath: string;
   /** The file ending of a dump, without the dot. */
@@ -54,6 +56,7 @@ export const ENGINES = {
     hasShellInStack: true,
     configVar: 'DATABASE_URL',
     urlScheme: 'postgres',
+    defaultPort: 5432,
     adminPath: '/postgres',
     dumpEnding: 'dump',
     hasDumpBackups: true,
@@ -74,6 +77,7 @@ export const ENGINES = {
     hasShellInStack: true,
     configVar: 'REDIS_URL',
     urlScheme: 'redis',
+    defaultPort: 6379,
     adminPath: '',
     dumpEnding: 'resp',
     hasDumpBackups: false,
@@ -94,6 +98,7 @@ export const ENGINES = {
     hasShellInStack: false,
     configVar: 'DATABASE_URL',
     urlScheme: 'mysql',
+    defaultPort: 3306,
     adminPath: '',
     dumpEnding: 'sql',
     hasDumpBackups: true,

@@ -382,7 +382,14 @@ const NETWORK: readonly Task[] = [
     page: 'network/ports.md',
   },
   {
-    typed: `expose|publish|port-forward|forward, port ${ADD}|set|map|forward, proxy ports-add|ports-set`,
+    typed: `[${UNIT}] port-forward|forward|tunnel, ps socks|proxy`,
+    asked: 'forward local|dyno port, debugger port',
+    advice:
+      "To reach a dyno's port from your computer, run `kith ps:forward LOCAL:REMOTE -a APP`. Without ports, it leads to the app's database",
+    page: 'dynos/running.md#forward-a-port',
+  },
+  {
+    typed: `expose|publish, port ${ADD}|set|map|forward, proxy ports-add|ports-set`,
     asked: 'expose|map|forward|open port',
     flags: { [RUN]: '-p= --publish= -P --publish-all --publish-add= --expose=' },
     advice:
@@ -422,7 +429,7 @@ const NETWORK: readonly Task[] = [
   {
     typed: 'proxy|nginx|traefik|caddy|redirect',
     advice:
-      'Kith has its own reverse proxy. For redirects, headers and timeouts, see `kith help routing:set`',
+      'Kith has its own reverse proxy. For redirects, headers and timeouts, see `kith help routing:set`. To reach a port from your computer, see `kith help ps:forward`',
     page: 'network/rules.md',
   },
   {
@@ -497,10 +504,16 @@ const DATA: readonly Task[] = [
     page: 'data/addons.md#other-servers',
   },
   {
-    typed: 'postgresql|database connect|enter|shell|console|psql|expose, sql|psql',
-    asked: 'connect|access database|postgresql [laptop|outside|remote|computer]',
+    typed: 'postgresql|mysql|mariadb|redis|database forward|port-forward|tunnel|proxy|expose',
+    asked:
+      'connect|access database|postgresql|mysql|redis [laptop|outside|remote|computer], database|mysql|postgresql gui|tool, dbeaver|tableplus|pgadmin|datagrip|heidisql',
+    advice: "To reach an app's database from your computer, run `kith ps:forward -a APP`",
+    page: 'data/addons.md#use-a-database-tool',
+  },
+  {
+    typed: 'postgresql|database connect|enter|shell|console|psql, sql|psql',
     advice: "To open psql on an app's database, run `kith pg:psql -a APP`",
-    page: 'data/postgresql.md#from-another-computer',
+    page: 'data/postgresql.md#query-dump-and-restore',
   },
   {
     typed: 'redis connect|enter|shell, redis-cli',

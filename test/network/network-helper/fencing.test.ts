@@ -19,7 +19,7 @@ vi.mock('../../../outside/run.ts', () => ({
     return args.at(-1) === 'known' ? host.known : '';
   },
 }));
-vi.mock('../../../agent/network/lib/bound-sockets.ts', () => ({ boundSockets: async () => host.bound }));
+vi.mock('../../../agent/lib/processes/bound-sockets.ts', () => ({ boundSockets: async () => host.bound }));
 
 test('keeps an address whose agent returns while its standby is probed', async () => {
   await using server = createServer((socket) => socket.on('error', () => {}).resume()).listen(0, '127.0.0.1');

@@ -7,7 +7,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { createServer, type TLSSocket } from 'node:tls';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { createClusterCa } from '../../../agent/api/ca.ts';
-import { Connection } from '../../../agent/sites/link/connection.ts';
+import { Connection } from '../../../outside/channels/connection.ts';
 import { dialLink, greet, readGreeting, type Credentials } from '../../../agent/sites/link/handshake.ts';
 import {
   Allowance,

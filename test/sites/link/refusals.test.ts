@@ -18,7 +18,7 @@ import { takeInviteAtStart } from '../../../agent/boot/joining/take-invite.ts';
 import { BY_KITH } from '../../../agent/lib/by-kith.ts';
 import { signerOf } from '../../../agent/sites/lib/link-keys.ts';
 import { acceptInvite } from '../../../agent/sites/link/accept-invite.ts';
-import { Connection } from '../../../agent/sites/link/connection.ts';
+import { Connection } from '../../../outside/channels/connection.ts';
 import { exchangeVerdicts, greet, type Credentials } from '../../../agent/sites/link/handshake.ts';
 import { LinkCarrier } from '../../../agent/sites/link/link-carrier.ts';
 import type { LinkParts } from '../../../agent/sites/link/link-parts.ts';

@@ -24,6 +24,7 @@ import { argsOf, hideArgs } from '../../../../src/lib/settings/sealed-words.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { DynoId } from '../../../../src/ids.ts';
 import type {
+  DynoPort,
   DynoRuntimeEvent,
   DynoSpec,
   DynoStats,
@@ -328,6 +329,11 @@ class DockerRuntime implements Runtime {
 
   async copyOut(dyno: DynoId, path: string): Promise<Readable> {
     return await copyOutOf(this.#enter(dyno), path, this.#parts.tasks);
+  }
+
+  async connect(dyno: DynoId, port: DynoPort): Promise<Duplex | null> {
+    const { connectToContainer } = await import('./networks/connect.ts');
+    return await connectToContainer(this.#parts, this.#dynos.mustRun(dyno), port);
   }
 
   async scanFiles(dyno: DynoId): Promise<FileScan | null> {

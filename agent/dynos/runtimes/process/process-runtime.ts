@@ -15,6 +15,7 @@ import type { Logger } from 'pino';
 import { messageOf, PlatformError } from '../../../../src/errors.ts';
 import type { DynoId } from '../../../../src/ids.ts';
 import type {
+  DynoPort,
   DynoSpec,
   DynoStats,
   ExecSession,
@@ -274,6 +275,11 @@ class ProcessRuntime implements Runtime {
     return await this.freezer.whileThawed(dyno, () =>
       this.#inside.copyOut(this.#mustRun(dyno), this.#places.filesOf(dyno), path),
     );
+  }
+
+  async connect(dyno: DynoId, port: DynoPort): Promise<Duplex | null> {
+    const { connectToProcess } = await import('./connect.ts');
+    return await connectToProcess(this.#mustRun(dyno), port);
   }
 
   async scanFiles(dyno: DynoId): Promise<FileScan | null> {

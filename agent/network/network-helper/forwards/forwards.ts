@@ -11,7 +11,7 @@ import type {
 } from '../../../../src/network/routing/published/forwards.ts';
 import { hostNetworks } from '../../lib/network-helper/host-networks.ts';
 import { DOCKER_DROPS_FORWARDS, LEASE_SECONDS } from '../../lib/network-helper/requests.ts';
-import { boundSockets } from '../../lib/bound-sockets.ts';
+import { boundSockets } from '../../../lib/processes/bound-sockets.ts';
 import { oneAtATime } from '../../../lib/waiting/one-at-a-time.ts';
 import { failureOf, nft, run } from '../run.ts';
 import { REWRITE_MS, setFilter } from './filter-rules.ts';

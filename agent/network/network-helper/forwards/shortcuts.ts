@@ -11,7 +11,7 @@ import { isLoopback } from '../../../../src/place.ts';
 import type { Shortcut } from '../../../../src/network/routing/ports/shortcuts.ts';
 import { DOCKER_DROPS_FORWARDS, LEASE_SECONDS } from '../../lib/network-helper/requests.ts';
 import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
-import { boundSockets } from '../../lib/bound-sockets.ts';
+import { boundSockets } from '../../../lib/processes/bound-sockets.ts';
 import { oneAtATime } from '../../../lib/waiting/one-at-a-time.ts';
 import { failureOf, nft, run } from '../run.ts';
 import { cutFlows, mustCutFlows } from './cut-flows.ts';

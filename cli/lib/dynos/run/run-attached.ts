@@ -54,7 +54,7 @@ export async function captureOutput({ api, world }: Context, dyno: DynoResource)
  * Extracts SECRET from `rendezvous://HOST:PORT/SECRET`. We ignore the host and attach through the address already in
  * use.
  */
-function secretOf(attachUrl: string | null): string {
+export function secretOf(attachUrl: string | null): string {
   const secret = /^[a-z]+:\/\/[^/]+\/([^/?]+)/.exec(attachUrl ?? '')?.[1];
   if (secret === undefined) throw new CliError('The peer did not return an attach URL');
   return secret;

@@ -13,7 +13,11 @@
 import { isIPv6 } from 'node:net';
 import { dequal } from 'dequal';
 import { readScript } from '../../../../../outside/read-script.ts';
-import type { HostListener } from '../../../../../src/dynos/containers/host-listeners.ts';
+import {
+  offeredPorts,
+  parseListener,
+  type HostListener,
+} from '../../../../../src/dynos/containers/host-listeners.ts';
 import type { RouterPort } from '../../../../../src/interfaces/runtime.ts';
 import { isLoopback, type Place } from '../../../../../src/place.ts';
 import type { Chores } from '../../../../lib/chores/chores.ts';
@@ -25,7 +29,7 @@ import { LABEL } from '../labels.ts';
 import type { ListedDyno, NetworkHolder } from '../networks/network-holders.ts';
 import type { DynoNetwork } from '../networks/network.ts';
 import { isIn, portMatch } from '../networks/port-gate.ts';
-import { listenerHelper, portsOf } from './listener-helper.ts';
+import { listenerHelper, listenerLines } from './listener-helper.ts';
 import type { KeptChore } from '../../../../lib/chores/chore-types.ts';
 
 const SCRIPT = readScript(import.meta.dirname, 'host-rules.sh');
@@ -53,6 +57,7 @@ export class HostAccess {
   readonly #bridged = new Map<string, readonly string[]>();
   #blocksOutbound = false;
   readonly #inTurn = oneAtATime();
+  readonly #looksInTurn = oneAtATime();
   #api: readonly RouterPort[] = [];
   #listeners: readonly HostListener[] = [];
   /** Null while the rules in the firewall are unknown. */
@@ -116,6 +121,11 @@ export class HostAccess {
     if (this.#bridged.delete(dyno) && this.#blocksOutbound) this.#updating.wake();
   }
 
+  /** All listening sockets of the host. Null unless the dyno is in its network. */
+  async listenersBeside(dyno: string): Promise<readonly HostListener[] | null> {
+    return this.#onHost.has(dyno) ? (await this.#look()).flatMap(parseListener) : null;
+  }
+
   /** Empty while a change is under way. */
   expectedRules(): readonly ExpectedRule[] {
     const { bridge } = this.#parts.network;
@@ -159,9 +169,13 @@ export class HostAccess {
     if (hasHostPorts === true) this.#trusted.set(dyno, hosts);
   }
 
+  #look(): Promise<readonly string[]> {
+    return this.#looksInTurn(() => listenerLines(this.#finder, [...this.#onHost.values()]));
+  }
+
   async #update(): Promise<void> {
     try {
-      this.#listeners = await portsOf(this.#finder, [...this.#onHost.values()]);
+      this.#listeners = offeredPorts(await this.#look());
     } finally {
       await this.#apply();
     }

@@ -1,6 +1,5 @@
 import type { ContainerCreateOptions } from 'dockerode';
 import { readScript } from '../../../../../outside/read-script.ts';
-import { offeredPorts, type HostListener } from '../../../../../src/dynos/containers/host-listeners.ts';
 import type { HostHelper } from '../host-script.ts';
 import type { KeptHelper } from '../kept-helper.ts';
 import { helperContainer } from '../labels.ts';
@@ -22,15 +21,15 @@ export function listenerHelper(helper: HostHelper): ContainerCreateOptions {
   };
 }
 
-/** Finds the ports of containers in the host's network. Without containers, the helper stops. */
-export async function portsOf(
+/** Lists the host's sockets, and which of these containers has each. Without containers, the helper stops. */
+export async function listenerLines(
   helper: KeptHelper,
   containers: readonly string[],
-): Promise<readonly HostListener[]> {
+): Promise<readonly string[]> {
   if (containers.length === 0) {
     helper.stop();
     return [];
   }
   const answer = await helper.ask(ASK_MS_MAX, 'a request for open ports', containers.join(' '));
-  return offeredPorts(answer.split('\n'));
+  return answer.split('\n');
 }

@@ -1,13 +1,14 @@
 /*
- * Carries many channels over one socket, and notices when the other end has gone silent.
+ * Carries many channels over one socket, and notices when the other end has gone silent. Links to sites use it,
+ * and so does `ps:forward`.
  *
  * libp2p's yamux does not bound what a stream buffers (see agent/hosts/mesh/flow.ts), and the other end of a link is not
  * trusted. With HTTP/2, only one end can open streams.
  */
 import type { Duplex } from 'node:stream';
-import { PlatformError } from '../../../src/errors.ts';
-import { wireBytes } from '../../../src/sites/link/costs.ts';
-import { encodeFrame, FRAME, frameReader, type Frame } from '../../../src/sites/link/frames.ts';
+import { PlatformError } from '../../src/errors.ts';
+import { wireBytes } from '../../src/sites/link/costs.ts';
+import { encodeFrame, FRAME, frameReader, type Frame } from '../../src/sites/link/frames.ts';
 import { LinkChannel } from './link-channel.ts';
 
 /** Time is counted in ticks, so that a stalled agent does not blame the other end. */
@@ -25,6 +26,8 @@ const EMPTY = Buffer.alloc(0);
 export type ConnectionOptions = {
   readonly isDialler: boolean;
   readonly onChannel: (channel: Duplex) => void;
+  /** Asks after every silent tick. That notices a loss within 35 s, and costs some traffic. */
+  readonly isWatchful?: boolean;
   /** Called every few seconds while there is traffic. */
   readonly onTraffic?: (bytes: number, wasHeard: boolean) => void;
 };
@@ -68,9 +71,13 @@ export class Connection {
     return this.#closed.signal;
   }
 
+  get hasRoom(): boolean {
+    return this.#own.size < CHANNELS_MAX;
+  }
+
   open(): Duplex {
     this.closed.throwIfAborted();
-    if (this.#own.size >= CHANNELS_MAX)
+    if (!this.hasRoom)
       throw new PlatformError('unavailable', `The link already carries ${CHANNELS_MAX} requests`);
     const id = this.#nextId;
     this.#nextId = (id + 2) % 2 ** 32;
@@ -137,6 +144,7 @@ export class Connection {
   }
 
   #tick(): void {
+    const { isDialler, isWatchful = false } = this.#options;
     // On a slow uplink, the sender's pings wait behind its data. So the receiver speaks up unasked.
     if (this.#sinceHeard === 0 && this.#sinceSent >= 2) this.#send(FRAME.pong, 0);
     if (this.#bytes > 0) this.#options.onTraffic?.(this.#bytes, this.#sinceHeard === 0);
@@ -146,6 +154,6 @@ export class Connection {
     if (this.#sincePing !== null) {
       this.#sincePing += 1;
       if (this.#sincePing >= PATIENCE_TICKS) this.close();
-    } else if (this.#sinceHeard >= QUIET_TICKS + (this.#options.isDialler ? 0 : 2)) this.#ping();
+    } else if (this.#sinceHeard >= (isWatchful ? 1 : QUIET_TICKS + (isDialler ? 0 : 2))) this.#ping();
   }
 }

@@ -1,5 +1,5 @@
-import { FRAME, PAYLOAD_BYTES_MAX, type Frame } from '../../../src/sites/link/frames.ts';
-import { TwoWayStream } from '../../lib/two-way-stream.ts';
+import { FRAME, PAYLOAD_BYTES_MAX, type Frame } from '../../src/sites/link/frames.ts';
+import { TwoWayStream } from './two-way-stream.ts';
 
 /** Allows about 6 Mbit/s at a round trip of 600 ms. */
 const WINDOW_BYTES = 512 * 1024;
