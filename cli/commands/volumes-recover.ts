@@ -17,7 +17,7 @@ export default defineCommand({
     force: FORCE_FLAG,
   },
   details:
-    'Recreates a volume whose host is dead from its live copy or its newest backup, and starts its dynos on the new host. The PostgreSQL server also gets any newer backups of its databases, which stay closed until then. Repeat the command to finish an interrupted recovery, or add `--from none` to open them without those backups. Later writes are lost. If the old host returns, it keeps its copy for at least a week. A database server with a follower goes on with that instead, unless you name a backup.',
+    'Recreates a volume whose host is dead from its live copy or its newest backup, and starts its dynos on the new host. A PostgreSQL or MySQL server also gets any newer backups of its databases, which stay closed until then. Repeat the command to finish an interrupted recovery, or add `--from none` to open them without those backups. Later writes are lost. If the old host returns, it keeps its copy for at least a week. A database server with a follower goes on with that instead, unless you name a backup.',
   examples: ['kith volumes:recover data --peer attic -a blog'],
   async run(context) {
     const { api, screen, args, flags, world } = context;

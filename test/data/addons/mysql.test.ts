@@ -1,7 +1,7 @@
 // @module-tag mariadb
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -10,6 +10,8 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { MysqlDatabases } from '../../../agent/data/databases/mysql/mysql-databases.ts';
 import { scratchOf } from '../../../agent/data/databases/mysql/mysql-scratch.ts';
 import { startHere } from '../../../agent/data/databases/program.ts';
+import { openDatabase } from '../../../agent/data/backups/test-restores/open-database.ts';
+import { runInIsolatedSandbox } from '../../../agent/dynos/runtimes/process/run-isolated.ts';
 import type { AddonId } from '../../../src/ids.ts';
 import type { AddonConfig, Load } from '../../../src/interfaces/addon-provider.ts';
 import { ServiceProcess } from '../services/service-process.ts';
@@ -271,6 +273,14 @@ test('writers wait while the present data is saved, and an open transaction does
   expect(sql(config, USE_ALL)).toBe(USED);
 });
 
+test('a download that a load overtakes fails, instead of mixing old and new tables', async () => {
+  const { config } = await addon(`CREATE TABLE a (filler TEXT); CREATE TABLE z (n INT);
+    INSERT INTO a SELECT REPEAT('x', 1000) FROM seq_1_to_30000;`);
+  const unread = await provider.dump(config, signal);
+  await load(config, 'CREATE TABLE z (n INT); INSERT INTO z VALUES (1);', { resets: false });
+  await expect(text(unread)).rejects.toThrow('The dump failed');
+});
+
 test('a repeat removes what an interrupted load has left', async () => {
   const { config, database } = await addon(SHOP);
   const file = await dump(config);
@@ -296,3 +306,29 @@ test('the last dump locks the app out, revive lets it in, and deprovision leaves
   ).toBe('');
   expect(await provider.lastDump({ uuid }, signal)).toBeNull();
 });
+
+test(
+  'a test restore passes a whole dump, and fails a damaged one without quoting rows',
+  { tags: ['bubblewrap'] },
+  async () => {
+    const file = await dump((await addon(SHOP)).config);
+    const verdictOn = async (content: string) => {
+      const folder = join(mkdtempSync(join(service.home, 'proof-')), 'files');
+      mkdirSync(folder);
+      writeFileSync(join(folder, 'dump'), content);
+      const parts = { sandbox: { kind: 'bubblewrap' }, cgroups: null } as const;
+      const runtime = { runIsolated: runInIsolatedSandbox.bind(null, parts) };
+      return openDatabase(
+        { runtime, folder, slugs: [], signal },
+        { engine: 'mysql', path: 'dump', isDump: true },
+        { freeBytes: 4 * 1024 ** 3 },
+      );
+    };
+    expect(await verdictOn(file)).toEqual({ outcome: 'passed', detail: 'loaded and checked 3 tables' });
+    expect(await verdictOn(file.slice(0, -30))).toEqual({ outcome: 'failed', detail: 'the dump is cut off' });
+    expect(await verdictOn(file.replace("(2,'Bo'", "(2,,'Bo'"))).toEqual({
+      outcome: 'failed',
+      detail: expect.stringMatching(/^ERROR 1064 .* near \.\.\.$/),
+    });
+  },
+);

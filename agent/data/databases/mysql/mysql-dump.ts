@@ -2,7 +2,7 @@ import { FIRST_LINE, LAST_LINE } from '../../../../src/data/databases/mysql/own-
 import { objectsScript } from '../../../../src/data/databases/mysql/stored-objects.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { joined, peek } from '../../../../src/lib/collections/peek.ts';
-import { Program } from '../program.ts';
+import { Program, type Running } from '../program.ts';
 import { readContents } from './mysql-contents.ts';
 import { heldByLoads, holdWriters } from './mysql-hold.ts';
 import { MysqlSession, type MysqlTools } from './mysql-session.ts';
@@ -63,17 +63,18 @@ async function* dumpChunks(
   if (holds) await holdWriters(session, database, unsafe, signal);
   // A slow download must not keep the writers waiting.
   const spool = holds ? tools.startSpooledDump?.bind(tools) : undefined;
-  let holdsNow = holds;
+  const state: { released?: Promise<void> } = {};
+  const release = (): Promise<void> => (state.released ??= unlock(session, signal));
   const isBusy = async (): Promise<boolean> =>
-    holdsNow && spool !== undefined && (await session.query(WAITING, signal).catch(() => [[]])).length === 0;
-  const release = async (): Promise<void> => {
-    const wasHeld = holdsNow;
-    holdsNow = false;
-    // This fails if the session has lost its locks early.
-    if (wasHeld) await session.query('UNLOCK TABLES;', signal);
-    session[Symbol.dispose]();
+    spool !== undefined &&
+    state.released === undefined &&
+    (await session.query(WAITING, signal).catch(() => [[]])).length === 0;
+  const start = async (): Promise<Running> => {
+    const running = await (spool?.(args) ?? tools.start('dump', args, null));
+    // The reader may never come back.
+    running.ended.then(release).catch(() => {});
+    return running;
   };
-  const start = () => spool?.(args) ?? tools.start('dump', args, null);
   using program = await Program.start('The dump', start, signal, isBusy);
   const { head, tail } = await peek(program.output(), HEAD_BYTES);
   if (!holds || spool !== undefined) await release();
@@ -86,6 +87,12 @@ async function* dumpChunks(
   const notes = brokenViews.map((view) => `-- Left out the broken view ${JSON.stringify(view)}\n`);
   yield Buffer.from(`${FIRST_LINE}\n${notes.join('')}`);
   yield* joined(head.subarray(skipped), tail);
-  if (holdsNow) await release();
+  await release();
   yield Buffer.from(`${objectsScript(objects)}\n${LAST_LINE}\n`);
+}
+
+/** Fails if the session has lost its locks early. */
+async function unlock(session: MysqlSession, signal: AbortSignal): Promise<void> {
+  using _ = session;
+  await session.query('UNLOCK TABLES;', signal);
 }

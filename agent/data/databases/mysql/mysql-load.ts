@@ -50,6 +50,8 @@ export type MysqlLoad = Load & {
 type Job = MysqlLoad & {
   readonly admin: MysqlSession;
   readonly scratch: Scratch;
+  /** The connection id of `admin`. */
+  readonly id: number;
   readonly signal: AbortSignal;
 };
 
@@ -73,7 +75,8 @@ export async function loadDatabase(
   const scratch = scratchOf(database);
   const admin = cleanUp.use(await MysqlSession.open(tools, signal));
   await claimScratch(admin, scratch, signal);
-  const job = { ...load, admin, scratch, signal };
+  const id = Number((await admin.query('SELECT CONNECTION_ID();', signal))[0]?.[0]);
+  const job = { ...load, admin, scratch, id, signal };
   // The load's own outcome matters more, and the next load removes what stays.
   cleanUp.defer(() => tidy(job).catch(() => {}));
   await dropScratch(tools, admin, scratch, signal);
@@ -174,7 +177,7 @@ async function swapIn(job: Job, present: Contents, loaded: Contents, swap: Swap)
   await unblocked(job, admin.query(move, finishing)).catch(async (cause: unknown) => {
     await owner.query(objectsScript(swap.droppedBefore), finishing).catch(() => null);
     throw new PlatformError('unavailable', `Cannot replace the tables. ${messageOf(cause)}`, {
-      hint: 'A backup or a long query may be using them. Try again once it has ended',
+      hint: 'A long query may be using them. Try again once it has ended',
       cause,
     });
   });
@@ -184,6 +187,7 @@ async function swapIn(job: Job, present: Contents, loaded: Contents, swap: Swap)
       finishing,
     );
     await repointKeys(admin, scratch, finishing);
+    await killWhere(tools, 'CONNECTION', ofDumps(job), finishing);
   } catch (cause) {
     throw new PlatformError(
       'unavailable',
@@ -222,20 +226,29 @@ async function save(job: Job, { tables }: Contents, { outgoing }: Swap): Promise
   await killWhere(tools, 'QUERY', `${ofApp(database)} AND state = 'Waiting for table metadata lock'`, signal);
 }
 
-/** Ends the app's long transactions and queries if `work` has to wait. */
-async function unblocked<T>({ tools, database, signal }: Job, work: Promise<T>): Promise<T> {
+/** Ends dumps, and the app's long transactions and queries, if `work` has to wait. */
+async function unblocked<T>(job: Job, work: Promise<T>): Promise<T> {
+  const { tools, database, signal } = job;
   const isLong = `(command <> 'Sleep' AND time >= ${BLOCKING_SECONDS} AND state NOT LIKE 'Waiting for table%'
     OR state NOT LIKE 'Waiting for table%' AND id IN (SELECT trx_mysql_thread_id FROM information_schema.innodb_trx
       WHERE trx_started <= NOW() - INTERVAL ${BLOCKING_SECONDS} SECOND))`;
   // If this fails, `work` reaches its own time limit.
   const end = (): void =>
-    void killWhere(tools, 'CONNECTION', `${ofApp(database)} AND ${isLong}`, signal).catch(() => {});
+    void killWhere(tools, 'CONNECTION', `${ofApp(database)} AND ${isLong} OR ${ofDumps(job)}`, signal).catch(
+      () => {},
+    );
   const timer = setInterval(end, BLOCKING_SECONDS * 1_000);
   return work.finally(() => clearInterval(timer));
 }
 
 function ofApp(database: string): string {
   return `db = ${quoteText(database)} AND user <> SUBSTRING_INDEX(CURRENT_USER(), '@', 1)`;
+}
+
+/** A dump that went on across the swap would mix old and new tables, and notice nothing. */
+function ofDumps({ database, id }: Job): string {
+  return `db = ${quoteText(database)} AND user = SUBSTRING_INDEX(CURRENT_USER(), '@', 1) AND id <> ${id}
+    AND (command <> 'Sleep' OR id IN (SELECT trx_mysql_thread_id FROM information_schema.innodb_trx))`;
 }
 
 /** Uses a new session, because an error has ended the first. */

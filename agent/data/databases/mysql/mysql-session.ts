@@ -37,6 +37,8 @@ export class MysqlSession implements Disposable {
   /** The row that follows the results of each query. */
   readonly #marker = randomBytes(16).toString('hex');
 
+  #last: Promise<unknown> = Promise.resolve();
+
   /** Resolves once it is logged in. */
   static async open(
     tools: MysqlTools,
@@ -58,11 +60,17 @@ export class MysqlSession implements Disposable {
   }
 
   /**
-   * Runs one query at a time.
+   * Waits for earlier queries.
    * @param sql statements, each with its delimiter
    * @returns the rows of them all
    */
-  async query(sql: string, signal: AbortSignal): Promise<Rows> {
+  query(sql: string, signal: AbortSignal): Promise<Rows> {
+    const asked = this.#last.then(() => this.#ask(sql, signal));
+    this.#last = asked.catch(() => null);
+    return asked;
+  }
+
+  async #ask(sql: string, signal: AbortSignal): Promise<Rows> {
     using _ = addAbortListener(signal, () => this.#running.kill());
     const end = `${this.#marker}\n`;
     this.#running.stdin.write(`${sql}\nSELECT '${this.#marker}';\n`);

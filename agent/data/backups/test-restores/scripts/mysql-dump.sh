@@ -44,7 +44,8 @@ innodb-flush-log-at-trx-commit=0
 innodb-doublewrite=0
 innodb-use-native-aio=0
 CONF
-"$base/bin/mariadb-install-db" --defaults-file=/tmp/conf --basedir="$base" --skip-test-db --skip-name-resolve \
+# Without --force, it wants to look up the name of the host.
+"$base/bin/mariadb-install-db" --defaults-file=/tmp/conf --basedir="$base" --force --skip-test-db --skip-name-resolve \
   --auth-root-authentication-method=normal >>"$log" 2>&1 || fail
 : >"$log"
 "$daemon" --defaults-file=/tmp/conf >>"$log" 2>&1 &
