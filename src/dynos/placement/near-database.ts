@@ -1,6 +1,6 @@
 /*
  * A query from another host takes many times as long. So the only dyno of a process type prefers the host of its app's
- * PostgreSQL primary. That adds no risk: the app needs that host anyway, and now depends on one host fewer.
+ * SQL server. That adds no risk: the app needs that host anyway, and now depends on one host fewer.
  *
  * - All apps may share one server. Its host therefore takes only a few slots more than the emptiest one, and keeps memory
  *   free for the server. This also bounds how many dynos must start elsewhere when it dies.
@@ -8,8 +8,9 @@
  * - The preference ranks only slots that are open anyway. No running dyno moves for it, not even after a failover.
  */
 
+import { ALL_ENGINES } from '../../lib/databases/engines.ts';
 import { valuesWhere } from '../../lib/collections/from-values.ts';
-import { serverVolume } from '../../lib/databases/servers.ts';
+import { serverVolume, knownEngine } from '../../lib/databases/servers.ts';
 import type { PeerId } from '../../ids.ts';
 import { quantityOf } from '../../ledger/apps/placement-rules.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -22,19 +23,20 @@ import type { WantedSlot } from './types.ts';
 /** How many slots the database's host may have beyond the emptiest host. The server itself is one. */
 const LEAD_SLOTS_MAX = 3;
 const FREE_SHARE_MIN = 0.25;
-const PLAN_PREFIX = 'kith-postgresql:';
+const SQL_KINDS = ALL_ENGINES.filter(({ hasDumpBackups }) => hasDumpBackups);
 
-const postgresServers = valuesWhere(
-  (app: App) => !app.destroyed && serverVolume(app)?.replication?.engine === 'postgresql',
-);
+const knownServers = valuesWhere((app: App) => !app.destroyed && knownEngine(app) !== undefined);
 
 /** The hosts of the primary and the follower that the slot's dyno uses. Empty unless it is the only one of its type. */
 export function databaseHosts({ apps }: Pick<View, 'apps'>, slot: WantedSlot): readonly PeerId[] {
   const app = apps.get(slot.app);
   if (app === undefined || quantityOf(app, slot.type) !== 1) return [];
-  if (!app.attachments.values().some(({ plan }) => plan.startsWith(PLAN_PREFIX))) return [];
+  const kind = SQL_KINDS.find(({ provider }) =>
+    app.attachments.values().some(({ plan }) => plan.startsWith(`${provider}:`)),
+  );
+  if (kind === undefined) return [];
   // The provider's settings are sealed, so they cannot tell which of two servers it uses.
-  const [server, second] = postgresServers(apps);
+  const [server, second] = knownServers(apps).filter((each) => knownEngine(each) === kind.engine);
   const volume = server === undefined || second !== undefined ? null : serverVolume(server);
   return volume === null
     ? []

@@ -25,3 +25,11 @@ test('accepts an unknown version', () => {
   expect(versionObstacle('redis', 14, [])).toBeNull();
   expect(versionObstacle('postgresql', null, [17])).toBeNull();
 });
+
+test('MariaDB reads the data of its own series and of older ones', () => {
+  const installed = [versionOfProgram('mysql', '/usr/sbin/mariadbd  Ver 10.11.6-MariaDB for debian') ?? 0];
+  expect([1006, 1011].map((data) => versionObstacle('mysql', data, installed))).toEqual([null, null]);
+  expect(versionObstacle('mysql', 1108, installed)).toBe(
+    'has MariaDB 10.11, while the data needs 11.8 or newer',
+  );
+});
