@@ -347,6 +347,7 @@ function withoutUplink(far: string, scene: Scene, { hasSlug = true, usesDatabase
   });
   const roles = { primary: ASH, follower: BIRCH, isInSync: true, witness: 'pi' };
   const server = {
+    engine: 'postgresql',
     app: { id: 'pg' },
     volume: { ...volume, roles },
     users: [app],

@@ -1,6 +1,10 @@
 // @module-tag docker
+import { globSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
+import { ScriptReader } from '../../agent/data/databases/setup/script-reader.ts';
+import { bareApp } from '../helpers/bare-app.ts';
 import { QUICK_RELEASES, SOON, useCluster } from '../cluster/cluster.ts';
 
 const TEST = { timeout: 480_000 };
@@ -32,4 +36,20 @@ test('a new build with the same packages restarts nothing', TEST, async () => {
   await ash.kith(['providers:run', SERVER, '--rebuild']);
   await expect.poll(() => ash.kith(['builds:output', '-a', SERVER]), SOON).toContain('Nothing has changed');
   expect(await ids()).toEqual(before);
+});
+
+test('a later version of Kith does not take the packages for edits of the scripts', TEST, async () => {
+  const releases = await ash.call<{ slug: { id: string } | null }[]>(`/apps/${SERVER}/releases`);
+  const { id } = releases.find(({ slug }) => slug !== null)!.slug!;
+  const { checksum, size } = await ash.call<{ checksum: string; size: number }>(
+    `/apps/${SERVER}/slugs/${id}`,
+  );
+  const [path] = globSync(join(ash.dir, 'blobs', '**', checksum.replace('SHA256:', '')));
+  // Under another name, the reader has to hash the files.
+  const slug = { id, bytes: size, source: null, commit: 'a'.repeat(40), processTypes: { server: './start' } };
+  const config = new Map(['KITH_PROVIDER', 'KITH_MYSQL'].map((key) => [key, { value: new Uint8Array() }]));
+  const app = { ...bareApp(), config, current: 'v4', releases: new Map([['v4', { slug }]]) };
+  const parts = { localPeer: { peers: () => [] }, blobs: { fetch: () => undefined, path: () => path } };
+  const reader = new ScriptReader(parts as never);
+  expect(await reader.read({ app, engine: 'mysql' } as never)).toEqual({ tag: 'current' });
 });

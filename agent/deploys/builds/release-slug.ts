@@ -40,9 +40,7 @@ export async function releaseSlug(
 ): Promise<ReleaseId> {
   const before = parts.localPeer.view().apps.get(request.app);
   const running =
-    before && 'onlyIfChanged' in request && request.onlyIfChanged === true
-      ? currentRelease(before)
-      : undefined;
+    before && 'onlyIfChanged' in request && request.onlyIfChanged ? currentRelease(before) : undefined;
   if (running?.slug?.id === slug.id && running.slug.stack === slug.stack) {
     print(`-----> Nothing has changed since ${running.label}`);
     return running.id;

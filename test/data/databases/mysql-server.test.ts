@@ -78,7 +78,7 @@ test('the server cannot go back to an older stack', () => {
   const place = { peer: peer.id, copy: '0'.repeat(16) };
   peer.run({ type: 'volume.create', app: appId(1), volume: appId(9) as never, name: 'data', place });
   peer.run(release('debian-13'));
-  expect(refusal(peer.try(release('heroku-24'))).message).toContain('cannot read the data');
+  expect(refusal(peer.decide(release('heroku-24'))).message).toContain('cannot read the data');
 });
 
 test('the router does not take it for Redis', () => {
@@ -88,7 +88,9 @@ test('the router does not take it for Redis', () => {
 test('a cluster whose upgrade is not finished creates no MySQL add-on', () => {
   const peer = oldCluster(1)[0]!;
   peer.run(createApp());
-  expect(refusal(peer.try(createAddon(1, { service: 'kith-mysql' }))).message).toContain('upgrade of Kith');
+  expect(refusal(peer.decide(createAddon(1, { service: 'kith-mysql' }))).message).toContain(
+    'upgrade of Kith',
+  );
 });
 
 test.each([

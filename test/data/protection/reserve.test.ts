@@ -1,3 +1,4 @@
+import { ENGINES } from '../../../src/lib/databases/engines.ts';
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import type { BackupParts } from '../../../agent/data/backups/parts.ts';
@@ -19,7 +20,7 @@ import { mayFeedUseReserve, planFeeds } from '../../../src/data/live-copies/plan
 import { roomAtSite } from '../../../src/data/backup-sites/quota.ts';
 import { MIGRATE, turnOffRule } from '../../ledger/builders.ts';
 
-const KIND = { provider: 'kith-redis', engine: 'redis' } as const;
+const KIND = ENGINES.redis;
 const GIB = 1024 ** 3;
 /** Its reserve is 2,000 MiB. */
 const disk = (freeMiB: number) => ({ freeMiB, totalMiB: 20_000 });

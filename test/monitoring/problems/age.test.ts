@@ -18,7 +18,16 @@ import {
   parseSystem,
 } from '../../../src/monitoring/problems/checks/changed-system.ts';
 import { dynoFact, peerFacts, wantedSlots } from '../../dynos/placement/builders.ts';
-import { appId, blobId, clusterWithApp, deploy, NOON, sealed, slugOf } from '../../ledger/builders.ts';
+import {
+  appId,
+  blobId,
+  clusterWithApp,
+  deploy,
+  NOON,
+  sealed,
+  setConfig,
+  slugOf,
+} from '../../ledger/builders.ts';
 import { sightOf } from './sights.ts';
 import { DAY_MS } from '../../../src/durations.ts';
 
@@ -97,6 +106,13 @@ test('names a newer release of Kith, but neither the running nor an older one', 
     { detail: 'Kith 0.2.0 is available', isMuted: false },
   ]);
   expect(['0.1.0', '0.0.9'].flatMap((latestKith) => on(40, { latestKith }))).toEqual([]);
+});
+
+test('names a database server whose fetched packages are two months old', () => {
+  const { peer, on } = home({ bytes: 30_000_000, processTypes: { server: './start' } });
+  peer.run(setConfig({ KITH_PROVIDER: 'kith-mysql', KITH_MYSQL: 'yes' }));
+  expect(on(59)).toEqual([]);
+  expect(on(61)[0]?.detail).toContain('packages have had no update since 2023-11-14 ("blog")');
 });
 
 test('one warning grows with the years', () => {

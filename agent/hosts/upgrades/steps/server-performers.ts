@@ -1,3 +1,4 @@
+import { replicates } from '../../../../src/lib/databases/engines.ts';
 import { watchedServers } from '../../../../src/api/servers/watched-servers.ts';
 import { primaryDyno } from '../../../../src/lib/databases/servers.ts';
 import { startHint } from '../../../../src/data/databases/setup/take-steps.ts';
@@ -66,7 +67,7 @@ async function updateScripts(parts: ServerParts, step: FoundStep, signal: AbortS
 async function addFollower(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
   const server = mustTakeOrders(await mustServer(parts, step));
   const { app, volume, engine } = server;
-  if (volume.replication === undefined)
+  if (volume.replication === undefined && replicates(engine))
     await parts.replicas.replicate(
       { app: app.id, volume: volume.id },
       { engine, isOn: true, peer: null },
