@@ -40,7 +40,7 @@ if (process.argv[2] === undefined) rmSync(dist, { recursive: true, force: true }
 
 await buildClient(root, dist);
 // Modules read these through outside/read-script.ts.
-const scripts = globSync('agent/**/*.{sh,pl,py,lua,mjs}', { cwd: root });
+const scripts = globSync('agent/**/*.{sh,pl,py,lua,mjs,sql}', { cwd: root });
 for (const path of [...scripts, 'cli/kith', 'buildpacks', 'dashboard'])
   cpSync(join(root, path), join(dist, path), { recursive: true });
 cpSync(join(root, 'src/api/responses.json'), join(dist, 'src/api/responses.json'));

@@ -5,6 +5,7 @@ import type { z } from 'zod';
 import type { Images } from '../../src/interfaces/images.ts';
 import type { Backups } from '../../src/interfaces/backups.ts';
 import type { Histories } from '../../src/interfaces/history.ts';
+import type { ImageServers } from '../../src/interfaces/image-servers.ts';
 import type { KeptData } from '../../src/interfaces/kept-data.ts';
 import type { FileBrowser } from '../../src/interfaces/file-browser.ts';
 import type { AppId, OpId } from '../../src/ids.ts';
@@ -97,6 +98,7 @@ export type ApiServices = {
   readonly histories: Histories;
   readonly keptData: KeptData;
   readonly fileBrowser: FileBrowser;
+  readonly imageServers: ImageServers;
   readonly blobs: Blobs;
   readonly addons: Addons;
   readonly redisServers: Pick<RedisServers, 'describe' | 'setPolicy' | 'separate'>;

@@ -43,6 +43,7 @@ export async function servePeers(parts: AsyncDisposableStack, agent: AllServices
   agent.histories.serve();
   agent.keptData.serve();
   agent.fileBrowser.serve();
+  agent.imageServers.serve();
   parts.use(
     await openRelaySocket({
       path: join(dir.path, 'router', 'relay.sock'),

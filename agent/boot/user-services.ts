@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { AgentBackups } from '../data/backups/backups.ts';
 import { AgentHistories } from '../data/backups/wal-history/histories.ts';
 import { AgentKeptData } from '../data/backups/kept/kept-data.ts';
+import { AgentImageServers } from '../data/databases/images/image-servers.ts';
 import { AgentFileBrowser } from '../data/backups/browsing/file-browser.ts';
 import type { BackupParts } from '../data/backups/parts.ts';
 import { ResticWorkspace } from '../data/backups/restic/workspace.ts';
@@ -71,6 +72,7 @@ export type UserServices = Monitoring & {
   readonly histories: AgentHistories;
   readonly keptData: AgentKeptData;
   readonly fileBrowser: AgentFileBrowser;
+  readonly imageServers: AgentImageServers;
   readonly builds: Builds & VariantBuilder & { readonly isBusy: boolean; endWaits(): Promise<void> };
   readonly clusterBuilds: ClusterBuilds;
   readonly releases: Releases;
@@ -180,6 +182,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
   });
   const tagChecks = new TagChecks({ ...agent, images });
   const releaseCheck = new ReleaseCheck(agent.view);
+  const fileBrowser = new AgentFileBrowser({ ...backupParts, volumeAccess: agent.volumeAccess });
   const shared = {
     tagChecks,
     releaseCheck,
@@ -196,7 +199,16 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
       engine: historyEngine(localPeer, runtime.internalHost),
       folder: join(dir.path, 'history'),
     }),
-    fileBrowser: new AgentFileBrowser({ ...backupParts, volumeAccess: agent.volumeAccess }),
+    fileBrowser,
+    imageServers: new AgentImageServers({
+      ...backupParts,
+      volumeAccess: agent.volumeAccess,
+      copies: async () =>
+        new (await import('../data/backups/sql-copies/sql-copies.ts')).AgentSqlCopies(
+          backupParts,
+          fileBrowser,
+        ),
+    }),
     keptData: new AgentKeptData({
       ...backupParts,
       addons,

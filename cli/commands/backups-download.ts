@@ -20,17 +20,23 @@ export default defineCommand({
     path: PATH_FLAG,
     volume: { value: 'APP/NAME', summary: 'only this volume of a backup of the cluster' },
     folder: { value: 'NAME', summary: 'only this host folder of a backup of the cluster' },
+    sql: { kind: 'boolean', summary: "the databases in a server's volume as SQL, without accounts" },
+    database: { value: 'NAME', summary: 'with --sql, only this database' },
   },
   details:
     'A volume or folder comes as a .tar.zst, also from restic or a live copy. A single file comes as it is. A restore point or a destroyed app comes as a folder with its volumes and databases. A sealed backup stays sealed unless you download only a part: open it with `kith cluster:restore FILE` or `age -d`.',
   examples: [
     'kith backups:download k3xq7m2a -o data.tar.zst.age',
+    'kith backups:download k3xq7m2a --sql -o shop.sql',
     'kith backups:download k3xq7m2a --path photos/cat.jpg -o cat.jpg',
   ],
   async run(context) {
     const { api, args, flags } = context;
     const file = flags.output ?? args.file;
     if (file === undefined) throw new UsageError('No file specified', 'Add -o FILE');
+    if (flags.sql && (flags.path ?? flags.folder) !== undefined)
+      throw new UsageError('Cannot combine --sql with --path or --folder');
+    if (!flags.sql && flags.database !== undefined) throw new UsageError('--database needs --sql');
     if (flags.folder !== undefined) {
       if (flags.volume !== undefined)
         throw new UsageError('Expected either --volume or --folder', 'Download them one after the other');
@@ -45,6 +51,7 @@ export default defineCommand({
     const query = new URLSearchParams({
       ...(volume && { app: volume.app, volume: volume.name }),
       ...(flags.path !== undefined && { path: flags.path }),
+      ...(flags.database !== undefined && { database: flags.database }),
     }).toString();
     const copy = await findAnyCopy(api, args.backup);
     if (copy.kind === 'point' || copy.kind === 'app' || copy.kind === 'stuck') {
@@ -52,14 +59,16 @@ export default defineCommand({
         throw new CliError(`${copy.id} has no volume or database to download`, {
           hint: 'See `kith backups`',
         });
-      if (query === '') return saveParts(context, copy.parts, file);
+      if (query === '' && !flags.sql) return saveParts(context, copy.parts, file);
       throw new UsageError(
-        `Cannot choose a path or volume in ${copy.id}`,
+        flags.sql
+          ? `Cannot download all of ${copy.id} as SQL`
+          : `Cannot choose a path or volume in ${copy.id}`,
         `Name one of its parts: ${copy.parts.join(', ')}`,
       );
     }
-    const path = copyPath(copy);
-    await saveBackup(context, `${path}/file${query && `?${query}`}`, file);
+    const path = flags.sql ? `/kith/copies/${copy.id}/sql` : `${copyPath(copy)}/file`;
+    await saveBackup(context, `${path}${query && `?${query}`}`, file);
   },
 });
 

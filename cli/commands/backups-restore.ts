@@ -5,7 +5,7 @@ import { ApiError, UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { COPY_MS, volumesPath, whileRestoring } from '../lib/data/volumes.ts';
-import { copyPath, type ListedCopy, PATH_FLAG, wrongCopy } from '../lib/data/copies.ts';
+import { copyPath, FILES_FLAG, type ListedCopy, PATH_FLAG, wrongCopy } from '../lib/data/copies.ts';
 import { restoreFolder } from '../lib/data/folders.ts';
 import { restoreTrashed } from '../lib/data/addon-trash.ts';
 import type { Context } from '../lib/line/context.ts';
@@ -28,6 +28,7 @@ export default defineCommand({
     folder: { value: 'NAME', summary: 'add the missing files of this host folder' },
     overwrite: { kind: 'boolean', summary: 'with --folder, also replace the files in --path' },
     ...LOAD_FLAGS,
+    files: FILES_FLAG,
     app: { short: 'a', value: 'APP', summary: 'app that gets a destroyed or kept database' },
     database: { value: 'NAME', summary: "database to take from a server's kept data" },
     as: { value: 'NAME', summary: "new name for an app, or for an add-on's config var" },
@@ -35,7 +36,7 @@ export default defineCommand({
     confirm: confirmFlag('NAME', 'name of the database or volume, to confirm'),
   },
   details:
-    'The backup is fetched and verified first, so a damaged one changes nothing. A database gets exactly the tables of its backup. What a restore replaces stays in the trash for a week. A host with Kith 0.24.0 or older saves no database there. A destroyed app, volume or add-on is created again. The data of an ended dyno gets a new volume, which is mounted. A kept database is loaded into a new add-on. From a backup of the cluster, --into restores one volume, but not a single database, and --folder restores a host folder. That deletes nothing, and keeps no copy of what --overwrite replaces. If the host with the data is dead, use `kith volumes:recover`.',
+    'The backup is fetched and verified first, so a damaged one changes nothing. A database gets exactly the tables of its backup. What a restore replaces stays in the trash for a week. A host with Kith 0.24.0 or older saves no database there. A MySQL, MariaDB or PostgreSQL image in another app gets the backup of a volume as SQL, and keeps its passwords. A destroyed app, volume or add-on is created again. The data of an ended dyno gets a new volume, which is mounted. A kept database is loaded into a new add-on. From a backup of the cluster, --into restores one volume, but not a single database, and --folder restores a host folder. That deletes nothing, and keeps no copy of what --overwrite replaces. If the host with the data is dead, use `kith volumes:recover`.',
   examples: [
     'kith backups:restore k3xq7m2a',
     'kith backups:restore k3xq7m2a --path photos/2026',
@@ -61,7 +62,14 @@ export default defineCommand({
     if (owner !== undefined) await untilTrashed(context.forApp(owner), args.backup);
     const backup = await findAnyCopy(api, args.backup);
     const isDump = isOther(backup) ? backup.kind === 'dump' : backup.type === 'database';
-    mustSuitLoad(flags, isDump && (backup.kind !== 'trash' || into !== null));
+    // These come out of a server's volume as SQL.
+    const hasTables = flags.table.length > 0 && !isOther(backup) && !isDump;
+    mustSuitLoad(
+      flags,
+      hasTables ||
+        (isDump && (backup.kind !== 'trash' || into !== null)) ||
+        (into !== null && !isOther(backup) && !flags['keep-others']),
+    );
     await mustKnowTables(api, flags);
     if (isOther(backup)) return restoreOther(context, backup, flags);
     const { path } = flags;
@@ -83,17 +91,22 @@ export default defineCommand({
       );
     }
     if (into !== null && backup.type !== 'database') await mustNotBeAddon(api, backup, into);
-    const what = `${path === undefined ? '' : `${path} in `}${flags.into ?? backup.subject}`;
+    const part = path ?? (flags.table.join(', ') || undefined);
+    const what = `${part === undefined ? '' : `${part} in `}${flags.into ?? backup.subject}`;
     const name = into?.name ?? backup.subject_name ?? app;
     await confirm(
       world,
       [name, app],
       flags.confirm,
-      describeRestore(what, backup.created_at ?? backup.id, path !== undefined),
+      describeRestore(what, backup.created_at ?? backup.id, part !== undefined),
     );
     const { warnings = [] } = await screen.progress(`Restoring ${what}`, (update) =>
       whileRestoring(api, app, update, () =>
-        api.post(url, { into, path, ...(isDump && loadFields(flags)) }, { timeoutMs: COPY_MS }),
+        api.post(
+          url,
+          { into, path, ...loadFields(flags), ...(flags.files && { files: true }) },
+          { timeoutMs: COPY_MS },
+        ),
       ),
     );
     for (const warning of warnings) screen.warn(warning);

@@ -5,7 +5,7 @@ import type { Warned } from '../../src/api/data/volume.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { COPY_MS, volumesPath, whileTold } from '../lib/data/volumes.ts';
-import { copyInsteadOfFile, copyPath, PATH_FLAG } from '../lib/data/copies.ts';
+import { copyInsteadOfFile, copyPath, FILES_FLAG, PATH_FLAG } from '../lib/data/copies.ts';
 import type { Context } from '../lib/line/context.ts';
 import { findAnyCopy } from '../lib/data/other-copies.ts';
 
@@ -17,10 +17,11 @@ export default defineCommand({
   },
   flags: {
     path: PATH_FLAG,
+    files: FILES_FLAG,
     confirm: confirmFlag('NAME', 'volume name, to confirm'),
   },
   details:
-    "Unpacks the archive, then stops the dynos that mount the volume and restarts them with the restored files. The volume's previous contents are kept for a week in the trash on its host. For a backup that `kith backups` lists, use `kith backups:restore`.",
+    "Unpacks the archive, then stops the dynos that mount the volume and restarts them with the restored files. The volume's previous contents are kept for a week in the trash on its host. A running MySQL, MariaDB or PostgreSQL image gets the archive's databases as SQL instead, if their passwords differ from its own. For a backup that `kith backups` lists, use `kith backups:restore`.",
   examples: ['kith volumes:restore data data-monday.tar.zst'],
   async run(context) {
     const { api, screen, args, flags, world } = context;
@@ -38,7 +39,9 @@ export default defineCommand({
       const patience = { timeoutMs: COPY_MS };
       if (typeof source !== 'string') {
         const route =
-          flags.path === undefined ? 'restore' : (`files?path=${encodeURIComponent(flags.path)}` as const);
+          flags.path === undefined
+            ? (`restore${flags.files ? '?files=true' : ''}` as const)
+            : (`files?path=${encodeURIComponent(flags.path)}` as const);
         const answer = await api.upload(
           `${path}/${route}`,
           { source: () => createReadStream(source.file), bytes: source.bytes },
@@ -46,7 +49,8 @@ export default defineCommand({
         );
         return JSON.parse(answer) as Warned;
       }
-      if (flags.path === undefined) return api.post(`${path}/restore`, { backup: source }, patience);
+      if (flags.path === undefined)
+        return api.post(`${path}/restore`, { backup: source, ...(flags.files && { files: true }) }, patience);
       return api.post(
         `${copyPath(await findAnyCopy(api, source))}/restore`,
         { into: { app, name: id }, path: flags.path },

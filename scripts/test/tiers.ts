@@ -118,7 +118,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'cluster/{addons,addons-builtin,backups,copies,failover,live-copies,managed-servers,mixed-services,mysql-server,restic,rollback}',
     'cluster/{bucket-restore,five-years,folder-backups,late-volumes,missing-backups,old-backups,server-setup,stolen-databases,test-restores,volumes}',
     'docker/{dashboard-recovery,dead-agent,folders,freezer,managed-servers,mysql-server,visible-mounts,volume-links}',
-    'docker/{everyday,restore}',
+    'docker/{everyday,image-servers,restore}',
     'heroku-cli/addons',
     'cluster/mysql-addons',
     'data/addons/mysql',

@@ -63,6 +63,8 @@ export type CopyPart = {
   readonly volume: VolumeId | null;
   /** One file or folder, relative to the volume's root. */
   readonly path: string | null;
+  /** A whole dump then comes as it was before it was sealed. */
+  readonly isUnsealed?: true;
   /** Called before the first byte if `path` comes as a `.tar.zst`, because it is not a single regular file. */
   readonly onPacking: () => void;
 };

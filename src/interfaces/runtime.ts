@@ -1,4 +1,4 @@
-import type { Duplex, Readable } from 'node:stream';
+import type { Duplex, Readable, Writable } from 'node:stream';
 import type { DynoSize } from '../dyno-sizes.ts';
 import type { ContainerRules } from '../ledger/containers/container-of.ts';
 import type { FileAccess } from '../ledger/containers/container-types.ts';
@@ -188,6 +188,8 @@ export type IsolatedSpec = {
   readonly script: string;
   readonly args: readonly string[];
   readonly memoryMiB: number;
+  /** Takes the script's stdout, which may then have any size and is not returned. It is left open. */
+  readonly output?: Writable;
 };
 
 /** Runs dynos. Both `docker` and `process` must pass the contract tests in test/contract/runtime.ts. */

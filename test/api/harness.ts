@@ -143,6 +143,13 @@ export async function startApi(
       undelete: noBackups,
       restore: noBackups,
     },
+    imageServers: {
+      client: noBackups,
+      dump: () => Readable.from([]),
+      dumpCopy: noBackups,
+      load: noBackups,
+      restore: noBackups,
+    },
     keptData: {
       list: () => Promise.resolve({ copies: [], silent: [] }),
       read: noBackups,

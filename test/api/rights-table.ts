@@ -166,6 +166,11 @@ user           write           PATCH  /kith/addons/:addon/redis
 user           write           POST   /kith/addons/:addon/actions/separate
 user           read-protected  GET    /kith/addons/:addon/dump
 user           write-protected PUT    /kith/addons/:addon/dump
+view           read            GET    /kith/apps/:app/database-servers
+deploy         read-protected  GET    /kith/apps/:app/database-servers/:type/login
+deploy         read-protected  GET    /kith/apps/:app/database-servers/:type/dump
+operate        write-protected PUT    /kith/apps/:app/database-servers/:type/dump
+user           read-protected  GET    /kith/copies/:backup/sql
 view           read            GET    /kith/apps/:app/containers
 view           read            GET    /kith/apps/:app/containers/:type
 deploy         write-protected PATCH  /kith/apps/:app/containers/:type

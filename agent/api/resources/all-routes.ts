@@ -9,6 +9,7 @@ import { keptDataRoutes } from './kept-data.ts';
 import { fileRoutes } from './files.ts';
 import type { Route } from '../router.ts';
 import { addonDataRoutes } from './addon-data.ts';
+import { imageServerRoutes } from './image-servers.ts';
 import { addonTrashRoutes } from './addon-trash.ts';
 import { appCopyRoutes } from './app-copies.ts';
 import { appTrashRoutes } from './app-trash.ts';
@@ -195,6 +196,7 @@ const RESOURCES: readonly Route[] = [
   ...registryRoutes,
   ...addonRoutes,
   ...addonDataRoutes,
+  ...imageServerRoutes,
   ...addonTrashRoutes,
   ...appCopyRoutes,
   ...appTrashRoutes,

@@ -8,6 +8,7 @@ import { destroyedResource, otherCopyResource, stuckResource } from '../../../sr
 import type { OtherCopiesResource, OtherCopyResource } from '../../../src/api/data/other-copy-types.ts';
 import type { Warned } from '../../../src/api/data/volume.ts';
 import { backupEndpoints } from '../../../src/api/endpoints/backups.ts';
+import { imageServerEndpoints } from '../../../src/api/endpoints/image-servers.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BackupId } from '../../../src/ids.ts';
 import type { Copy, PointCopy } from '../../../src/ledger/backups/copy-types.ts';
@@ -25,6 +26,7 @@ import {
 import { downloadDiskCopy, restoreDiskCopy, visibleDiskCopies } from './disk-copies.ts';
 import { visibleTrash } from '../../../src/api/data/app-trash.ts';
 import { appsThenNewest } from '../../../src/api/data/copy-order.ts';
+import { imageSql } from './image-servers.ts';
 import { noteAction } from './noted-actions.ts';
 import { discardDump } from './addon-trash.ts';
 import { recordDeletion } from '../../lib/record-deletion.ts';
@@ -33,6 +35,11 @@ export const anyCopyRoutes = [
   route(backupEndpoints.otherCopies, async (request) => ok(await listOthers(request))),
   route(backupEndpoints.download, download),
   route(backupEndpoints.downloadCopy, download),
+  route(imageServerEndpoints.backup, async (request) => {
+    const [copy, { downloadSql, downloadDiskSql }] = [await mustFind(request), await imageSql()];
+    if (copy.kind === 'point') throw hasParts(copy, 'kith backups');
+    return copy.kind === 'disk' ? downloadDiskSql(request, copy) : downloadSql(request, copy);
+  }),
   route(backupEndpoints.restore, async (request, body) => {
     const copy = await mustFind(request);
     return ok({ ...shownAsBackup(request, copy), ...(await restore(request, copy, body)) });

@@ -20,6 +20,10 @@ import { type ApiRequest, ok } from '../api.ts';
 import { downloadOnceReadable } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import type { SqlOutcome } from '../../../src/interfaces/image-servers.ts';
+import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
+import { imageSql } from './image-servers.ts';
+import type { RestoreWish } from './image-sql.ts';
 import { withTrash } from './trash-replaced.ts';
 import { ownAddon } from './addon-data.ts';
 import { mustBeSqlDatabase, seesBackupsOf } from './backup-schedules.ts';
@@ -49,7 +53,7 @@ const partShape = z.object({
 export async function restoreCopy(
   request: ApiRequest,
   copy: DataCopy,
-  { into, path = null, reset = true, trash = true, tables }: Restore,
+  { into, path = null, reset = true, trash = true, tables, files }: Restore,
 ): Promise<readonly string[]> {
   const { api, caller } = request;
   const view = request.view();
@@ -79,8 +83,27 @@ export async function restoreCopy(
   mustNotBeLost(view, app, volume);
   if (path !== null) mustTakePaths(app);
   const ref = { app: app.id, volume: volume.id };
+  const sql =
+    path === null ? await asSql(request, copy, { app, volume }, { files, reset, trash, tables }) : null;
+  if (sql?.isLoaded === true) return sql.warnings;
+  if (tables !== undefined) throw new PlatformError('invalid_params', 'Choose either tables or a path');
   await api.backups.restoreVolume(source, ref, path);
-  return restoreWarnings(request, ref);
+  return [...(sql?.warnings ?? []), ...(await restoreWarnings(request, ref))];
+}
+
+/** A backup of the cluster gives each volume its own files. */
+async function asSql(
+  request: ApiRequest,
+  { id, subject }: DataCopy,
+  into: OwnedVolume,
+  wish: RestoreWish,
+): Promise<SqlOutcome> {
+  const from =
+    subject.type === 'volume'
+      ? { app: request.view().apps.get(subject.app), name: subject.name }
+      : { app: into.app, name: into.volume.name };
+  const data = { tag: 'copy', id, volume: subject.type === 'cluster' ? into.volume.id : null } as const;
+  return (await imageSql()).restoreAsSql(request, { data, ...from }, into, wish);
 }
 
 /** Refuses nothing, because restoring a server's older data is the first step back from an upgrade. */
@@ -178,7 +201,7 @@ async function runningRestores(request: ApiRequest): Promise<Reply<readonly Runn
   return ok(shown);
 }
 
-function mustBeReadable(request: ApiRequest, copy: DataCopy): DataSource {
+export function mustBeReadable(request: ApiRequest, copy: DataCopy): DataSource {
   if (isSaved(copy) || copy.kind === 'dump') return copy;
   if (copy.kind !== 'live') throw unsuitableCopy(request.view(), copy, 'Cannot read it as a file');
   if (copy.at !== null) return { ...copy, kind: 'live' };

@@ -34,7 +34,7 @@ export async function visibleDiskCopies(request: ApiRequest, id?: string): Promi
 export async function restoreDiskCopy(
   request: ApiRequest,
   copy: DiskCopy,
-  { into, path = null }: BodyOf<typeof backupEndpoints.restoreCopy>,
+  { into, path = null, tables, files: asFiles }: BodyOf<typeof backupEndpoints.restoreCopy>,
 ): Promise<readonly string[]> {
   mustBeInScope(request.caller, fileEndpoints.restore);
   const { id, files } = copy;
@@ -43,6 +43,11 @@ export async function restoreDiskCopy(
     new PlatformError('invalid_params', `Cannot restore ${id}: ${why}`, { hint });
   const toRead = `To see what it has, run \`kith backups:download ${id} -o files.tar.zst\``;
   if (source === undefined) throw refusal('it has no whole files of a known volume', toRead);
+  if (tables !== undefined)
+    throw refusal(
+      'single tables come only from backups',
+      `Run \`kith backups:download ${id} --sql -o FILE\`, and take them from that file`,
+    );
   if (into == null && source.app.destroyed)
     throw refusal(
       `the app "${source.app.name}" was destroyed`,
@@ -63,7 +68,8 @@ export async function restoreDiskCopy(
   const place = into ?? { app: source.app.id, name: source.name };
   const warnings = new Set<string>();
   for (const each of path === null && files !== undefined ? files.paths : [path])
-    for (const warning of (await restoreFiles(request, source, { path: each, into: place })).body.warnings)
+    for (const warning of (await restoreFiles(request, source, { path: each, into: place, files: asFiles }))
+      .body.warnings)
       warnings.add(warning);
   return [...warnings];
 }

@@ -41,6 +41,10 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { presentOf } from './copies.ts';
 import { searchSources, surveySources } from './file-search.ts';
+import { databaseOfTrashed } from '../../../src/data/databases/images/trashed-dump.ts';
+import type { SqlOutcome } from '../../../src/interfaces/image-servers.ts';
+import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
+import { imageSql } from './image-servers.ts';
 import { noteAction } from './noted-actions.ts';
 
 export const fileRoutes = [
@@ -148,7 +152,10 @@ async function undelete(request: ApiRequest): Promise<Reply<FileChangeResource>>
       hint: 'Restore them instead',
     });
   mustNotBeServer(source.app);
-  const change = await request.api.fileBrowser.undelete(source, rawQuery(request, entryShape).path);
+  const { path } = rawQuery(request, entryShape);
+  if (databaseOfTrashed(path) !== null)
+    return restoreFiles(request, source, { path, into: { app: source.app.id, name: source.volume } });
+  const change = await request.api.fileBrowser.undelete(source, path);
   await noteChange(request, source.app, `Restored files in volume ${source.name} from the trash`);
   return ok(change);
 }
@@ -156,7 +163,7 @@ async function undelete(request: ApiRequest): Promise<Reply<FileChangeResource>>
 export async function restoreFiles(
   request: ApiRequest,
   source: FileSource,
-  { path, into }: BodyOf<typeof fileEndpoints.restore>,
+  { path, into, files }: BodyOf<typeof fileEndpoints.restore>,
 ): Promise<Reply<FileChangeResource>> {
   if (source.kind === 'volume')
     throw new PlatformError('invalid_params', 'Cannot restore from a volume', {
@@ -166,7 +173,11 @@ export async function restoreFiles(
   const volume = mustFindVolume(app, into.name);
   mustNotBeServer(app);
   mustNotBeLost(request.view(), app, volume);
-  const change = await request.api.fileBrowser.restore(source, path, { app: app.id, volume: volume.id });
+  const sql = await asSql(request, source, path, { app, volume }, files);
+  const { warnings } = sql.isLoaded
+    ? { warnings: [] }
+    : await request.api.fileBrowser.restore(source, path, { app: app.id, volume: volume.id });
+  const change = { warnings: [...sql.warnings, ...warnings] };
   const from = source.kind === 'backup' ? `backup ${source.copy.id.slice(0, 8)}` : 'the trash';
   await noteChange(
     request,
@@ -174,6 +185,20 @@ export async function restoreFiles(
     `Restored ${path === null ? '' : 'files in '}volume ${volume.name} from ${from}`,
   );
   return ok(change);
+}
+
+async function asSql(
+  request: ApiRequest,
+  source: FileSource,
+  path: string | null,
+  into: OwnedVolume,
+  files: boolean | undefined,
+): Promise<SqlOutcome> {
+  const { restoreAsSql, dataOfSource, loadTrashed } = await imageSql();
+  if (path !== null && source.kind === 'replaced' && files !== true && databaseOfTrashed(path) !== null)
+    return { isLoaded: true, warnings: await loadTrashed(request, source, path, into) };
+  if (path !== null || source.app === null) return { isLoaded: false, warnings: [] };
+  return restoreAsSql(request, dataOfSource(source), into, { files });
 }
 
 /** An unbroken batch gets one event. It names no file, because the app's viewers may not list them. */
@@ -203,7 +228,7 @@ function mustFindWritable(request: ApiRequest): DiskSource {
   return source;
 }
 
-function grantFor(request: ApiRequest, source: FileSource): Entry | Grant {
+export function grantFor(request: ApiRequest, source: FileSource): Entry | Grant {
   if (source.app === null) return { ...request.entry(), needsAdmin: true };
   return {
     ...request.grant('operate', source.app.id),

@@ -27,6 +27,7 @@ import { download } from '../download.ts';
 import { limitBytes } from '../limit-bytes.ts';
 import { route } from '../router.ts';
 import { withUpload } from '../read-upload.ts';
+import { imageSql } from './image-servers.ts';
 import { inView } from './in-view.ts';
 import { mustSuitShares } from './volume-shares.ts';
 import { unsuitableCopy } from '../../../src/api/data/copy.ts';
@@ -178,21 +179,25 @@ async function restore(request: ApiRequest, path: string | null): Promise<Reply<
   if (path !== null) mustTakePaths(request.app());
   const { api } = request;
   const ref = heldRefOf(request);
+  const wish = parseParams(z.object({ files: z.stringbool().optional() }), request.query());
   using watch = api.openStreams.watch(request.grant('operate'));
   const archive = await withUpload(request, watch.signal, (body) =>
     api.blobs.write(body.compose(limitBytes('archive', ARCHIVE_BYTES_MAX))),
   );
   try {
     watch.signal.throwIfAborted();
-    await api.backups.restoreVolume(
-      { kind: 'upload', blob: archive.id, peer: api.localPeer.self },
-      ref,
-      path,
+    const upload = { blob: archive.id, peer: api.localPeer.self };
+    const copy = { data: { tag: 'upload', ...upload }, app: undefined, name: '' } as const;
+    const into = { app: request.app(), volume: mustFind(request) };
+    const sql = path === null ? await (await imageSql()).restoreAsSql(request, copy, into, wish) : null;
+    if (sql?.isLoaded === true) return ok(placed(request, ref.volume, sql.warnings));
+    await api.backups.restoreVolume({ kind: 'upload', ...upload }, ref, path);
+    return ok(
+      placed(request, ref.volume, [...(sql?.warnings ?? []), ...(await restoreWarnings(request, ref))]),
     );
   } finally {
     await api.volumes.drop(archive.id);
   }
-  return ok(placed(request, ref.volume, await restoreWarnings(request, ref)));
 }
 
 /** Lists backups newest first, including those of destroyed volumes. */
@@ -214,13 +219,13 @@ async function store(
 
 async function restoreBackup(
   request: ApiRequest,
-  { backup }: BodyOf<typeof volumeEndpoints.restoreBackup>,
+  { backup, files }: BodyOf<typeof volumeEndpoints.restoreBackup>,
 ): Promise<Reply<PlacedVolumeResource>> {
   const ref = heldRefOf(request);
   const copy = mustFindCopy(request, backup);
   if (copy.subject.type === 'database')
     throw unsuitableCopy(request.view(), copy, 'Cannot restore a volume from it');
-  const warnings = await restoreCopy(request, copy, { into: { app: ref.app, name: ref.volume } });
+  const warnings = await restoreCopy(request, copy, { into: { app: ref.app, name: ref.volume }, files });
   return ok(placed(request, ref.volume, warnings));
 }
 

@@ -27,8 +27,8 @@ export type ServerDyno = {
 export type ServerDynoAt = (url: URL) => ServerDyno | null;
 
 /** Separates a failed program's stdout from its stderr, because both arrive on one stream. */
-const SAID = '--- kith: this program failed ---';
-const SAID_LENGTH_MAX = 2_000;
+export const SAID = '--- kith: this program failed ---';
+export const SAID_LENGTH_MAX = 2_000;
 const RUN = readScript(import.meta.dirname, 'server-dyno.sh', { SAID, SAID_LENGTH_MAX });
 
 export function serverDynoAt(localPeer: LocalPeer): ServerDynoAt {
@@ -81,7 +81,7 @@ export async function startBesideServer(
 }
 
 /** Adapts a command's attach stream to `Running`. */
-function follow(stream: Duplex): Running {
+export function follow(stream: Duplex): Running {
   const stdout = new PassThrough();
   const stdin = new Writable({
     write(chunk: Buffer, _encoding, done) {

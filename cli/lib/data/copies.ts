@@ -46,3 +46,8 @@ export function wrongCopy({ id, subject, restore_command }: CopyResource, wanted
     hint: `To use it, run \`${restore_command}\``,
   });
 }
+
+export const FILES_FLAG = {
+  kind: 'boolean',
+  summary: "restore a database server's files with their passwords, instead of loading SQL",
+} as const;

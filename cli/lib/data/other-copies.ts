@@ -16,7 +16,8 @@ import type { VolumeResource } from '../../../src/api/data/volume.ts';
 import { noteNewVolumes } from './keep-data.ts';
 
 type Option = 'into' | 'path' | 'app' | 'as' | 'database';
-export type RestoreFlags = Readonly<Record<Option | 'confirm', string | undefined>> & LoadFlags;
+export type RestoreFlags = Readonly<Record<Option | 'confirm', string | undefined>> &
+  LoadFlags & { readonly files?: boolean };
 
 export function readOthers(api: Client, id?: string): Promise<OtherCopiesResource> {
   return api.get(`/kith/copies/others?${id === undefined ? '' : `id=${encodeURIComponent(id)}`}`);
@@ -129,7 +130,12 @@ async function overwrite(
   const { warnings = [] } = await screen.progress(`Restoring ${what}`, () =>
     api.post(
       `/kith/copies/${id}/restore`,
-      { into, path, ...(copy.kind === 'dump' && loadFields(flags)) },
+      {
+        into,
+        path,
+        ...(copy.kind === 'dump' && loadFields(flags)),
+        ...(flags.files === true && { files: true }),
+      },
       { timeoutMs: COPY_MS },
     ),
   );

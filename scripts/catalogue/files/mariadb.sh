@@ -6,7 +6,8 @@ if [ ! -d /var/lib/mysql/mysql ]; then
   mariadb-install-db "${options[@]}" --skip-test-db --skip-name-resolve
   cat >/tmp/first.sql <<SQL
 CREATE DATABASE $MARIADB_DATABASE;
-GRANT ALL ON $MARIADB_DATABASE.* TO $MARIADB_USER IDENTIFIED BY '$MARIADB_PASSWORD';
+GRANT ALL ON $MARIADB_DATABASE.* TO $MARIADB_USER IDENTIFIED BY '${MARIADB_PASSWORD:-$(cat "$MARIADB_PASSWORD_FILE")}';
+ALTER USER root@localhost IDENTIFIED BY '${MARIADB_ROOT_PASSWORD:-$SRANDOM$SRANDOM}';
 SQL
   options+=(--init-file=/tmp/first.sql)
 fi

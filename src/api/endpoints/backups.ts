@@ -69,6 +69,8 @@ const restore = z.object({
   tables: z.array(label(300)).min(1).max(1_000).optional(),
   /** With false, a database's present data is not saved first. */
   trash: z.boolean().optional(),
+  /** With true, another app's database server gets the files, with their passwords, instead of SQL. */
+  files: z.boolean().optional(),
 });
 /** A file or folder below a volume's root. The result has no empty, `.` or `..` parts. */
 export const volumePathShape = z

@@ -111,6 +111,7 @@ export const fileEndpoints = {
     body: z.object({
       path: volumePathShape.nullable(),
       into: z.object({ app: label(200), name: label(300) }),
+      files: z.boolean().optional(),
     }),
     status: 200,
     result: json<FileChangeResource>(),

@@ -9,7 +9,7 @@ export const sqlQuery = z.object({
     .string()
     .regex(/^[^\p{Cc}]{1,64}$/u, 'must be the name of a database')
     .optional(),
-  reset: z.stringbool().default(true),
+  reset: z.stringbool().optional(),
   trash: z.stringbool().default(true),
 });
 

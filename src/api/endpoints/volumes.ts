@@ -38,7 +38,7 @@ const replicate = z.object({
 });
 const move = z.object({ peer: label(200) });
 const store = z.object({ peer: label(200) });
-const restoreBackup = z.object({ backup: label(100) });
+const restoreBackup = z.object({ backup: label(100), files: z.boolean().optional() });
 
 export const volumeEndpoints = {
   list: get('/kith/apps/:app/volumes', {

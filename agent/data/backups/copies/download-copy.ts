@@ -16,7 +16,8 @@ import { pathOf } from './unpack-copy.ts';
 /** See `Backups.read`. */
 export function downloadCopy(parts: BackupParts, source: DataSource, part: CopyPart): Chunks {
   if (part.path !== null) return downloadPath(parts, source, part, part.path);
-  if (source.kind !== 'scheduled' || part.volume !== null) return readCopy(parts, source, part.volume);
+  if (source.kind !== 'scheduled' || part.volume !== null || part.isUnsealed === true)
+    return readCopy(parts, source, part.volume);
   const { restic, snapshots, passphrase } = source.stored.file;
   if (restic === undefined && snapshots === undefined) return readBackup(parts, source.stored);
   const archive =

@@ -36,9 +36,8 @@ export async function openDatabase(
   { engine, path, isDump = false }: Pick<OpenedDatabase, 'engine' | 'path'> & { readonly isDump?: boolean },
   { withinMs = OPEN_MS, freeBytes = freemem() } = {},
 ): Promise<Verdict> {
-  const memoryMiB = Math.min(MEMORY_MIB.max, Math.floor(freeBytes / 2 / 1024 ** 2));
-  if (memoryMiB < MEMORY_MIB.min)
-    return { outcome: 'untried', detail: 'the host has too little free memory' };
+  const memoryMiB = isolatedMemoryMiB(freeBytes);
+  if (memoryMiB === null) return { outcome: 'untried', detail: 'the host has too little free memory' };
   const late = AbortSignal.timeout(withinMs);
   const args = [join(ISOLATED_PATH, path), ...(engine === 'sqlite' ? [CHECK_SQLITE] : [])];
   const chosen = (isDump ? DUMP_SCRIPTS[engine] : undefined) ?? SCRIPTS[engine];
@@ -58,4 +57,10 @@ export async function openDatabase(
     detail = late.aborted ? 'the test reached its time limit' : explain(error);
   }
   return { outcome: 'untried', detail };
+}
+
+/** What a restored server may use. Null if the host has too little. */
+export function isolatedMemoryMiB(freeBytes: number): number | null {
+  const memoryMiB = Math.min(MEMORY_MIB.max, Math.floor(freeBytes / 2 / 1024 ** 2));
+  return memoryMiB < MEMORY_MIB.min ? null : memoryMiB;
 }

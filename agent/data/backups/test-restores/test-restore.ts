@@ -7,6 +7,7 @@ import { openDump } from '../../../../src/data/databases/postgres-contents.ts';
 import { ANY_TARGET, planLoad } from '../../../../src/data/databases/postgres-load.ts';
 import { joined } from '../../../../src/lib/collections/peek.ts';
 import { SERVER_TYPE } from '../../../../src/lib/databases/servers.ts';
+import type { App } from '../../../../src/ledger/apps/app-types.ts';
 import type { OpenedDatabase, ProofFindings } from '../../../../src/ledger/backups/proof-types.ts';
 import { currentSlug } from '../../../../src/ledger/releases/current-release.ts';
 import { slugFor } from '../../../../src/ledger/releases/type-images.ts';
@@ -100,15 +101,24 @@ async function asLoaded(dump: Chunks): Promise<Chunks> {
 
 /** Uses today's images, because a real restore would run with them. */
 function benchFor(parts: BackupParts, task: ProofTask, folder: string, signal: AbortSignal): Bench {
-  const { localPeer, runtime, blobs, holders } = parts;
+  const { localPeer, runtime } = parts;
   const owner = 'app' in task.subject ? localPeer.view().apps.get(task.subject.app) : undefined;
   const volume = task.volume === null ? undefined : owner?.volumes.get(task.volume);
   const users =
     owner && volume
       ? usersOf(localPeer.view(), owner, volume)
       : [{ app: serverOf(parts, task.subject), type: SERVER_TYPE }];
+  return { runtime, folder, slugs: slugsOf(parts, users, signal), signal };
+}
+
+/** The images that these process types run now. */
+export function slugsOf(
+  { localPeer, runtime, blobs, holders }: BackupParts,
+  users: readonly { readonly app: App | undefined; readonly type: string }[],
+  signal: AbortSignal,
+): Bench['slugs'] {
   const arch = localPeer.peers().find(({ peer }) => peer === localPeer.self)?.facts?.arch ?? '';
-  const slugs = users.flatMap(({ app, type }) => {
+  return users.flatMap(({ app, type }) => {
     const slug = app && currentSlug(app);
     const here = app && slug && slugOn(app, slugFor(slug, type), arch);
     return here
@@ -122,10 +132,9 @@ function benchFor(parts: BackupParts, task: ProofTask, folder: string, signal: A
         ]
       : [];
   });
-  return { runtime, folder, slugs, signal };
 }
 
 /** Read-only files would stop a server, and read-only folders their own removal. chmod skips links. */
-async function unlock(folder: string): Promise<void> {
+export async function unlock(folder: string): Promise<void> {
   await run('chmod', ['-R', 'u+rwX', '--', folder], UNTIL_STUCK);
 }

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { addAbortSignal } from 'node:stream';
 import type { IsolatedSpec } from '../../../../src/interfaces/runtime.ts';
 import { unlessGone, within } from '../../../lib/docker/engine.ts';
@@ -50,11 +51,15 @@ export async function runInIsolatedContainer(
   });
   let output = '';
   const frames = new Frames((bytes) => {
-    output = (output + bytes.toString()).slice(-ISOLATED_LIMITS.outputBytes);
+    if (spec.output === undefined) output = (output + bytes.toString()).slice(-ISOLATED_LIMITS.outputBytes);
+    else spec.output.write(Buffer.from(bytes));
   });
   const connection = await startAttached(engine, request);
   try {
-    for await (const chunk of addAbortSignal(signal, connection)) frames.push(chunk as Buffer);
+    for await (const chunk of addAbortSignal(signal, connection)) {
+      frames.push(chunk as Buffer);
+      if (spec.output?.writableNeedDrain === true) await once(spec.output, 'drain', { signal });
+    }
     return output;
   } finally {
     await within(STOP_MS_MAX, 'a request to stop a helper', unlessGone(engine.getContainer(name).kill()));

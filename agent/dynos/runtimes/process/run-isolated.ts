@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { PassThrough } from 'node:stream';
-import { run } from '../../../../outside/run.ts';
+import { pipeline } from 'node:stream/promises';
+import { run, streamOutput } from '../../../../outside/run.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { IsolatedSpec } from '../../../../src/interfaces/runtime.ts';
 import { dropCapabilities } from '../../../lib/processes/capabilities.ts';
@@ -39,17 +40,13 @@ export async function runInIsolatedSandbox(
       'bwrap',
       ...offlineArgs(uid, place.mounts),
     ];
-    return await run(
-      'prlimit',
-      ['--core=0', ...limits, '--', ...confined, '--', ...changeUser(uid), ...place.argv],
-      {
-        env: { PATH: DEFAULT_PATH, HOME: '/tmp' },
-        // Stays open for as long as the script may run.
-        input: new PassThrough(),
-        bytesMax: ISOLATED_LIMITS.outputBytes,
-        signal,
-      },
-    );
+    const args = ['--core=0', ...limits, '--', ...confined, '--', ...changeUser(uid), ...place.argv];
+    // The input stays open for as long as the script may run.
+    const options = { env: { PATH: DEFAULT_PATH, HOME: '/tmp' }, input: new PassThrough(), signal };
+    if (spec.output === undefined)
+      return await run('prlimit', args, { ...options, bytesMax: ISOLATED_LIMITS.outputBytes });
+    await pipeline(streamOutput('prlimit', args, options), spec.output, { end: false, signal });
+    return '';
   } finally {
     await cgroups?.remove(name);
   }

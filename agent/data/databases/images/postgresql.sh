@@ -1,0 +1,26 @@
+# shellcheck shell=sh
+. ./common.sh
+. ../../lib/sql-dumps/postgresql.sh
+
+unset PGHOSTADDR PGSERVICE
+PGUSER=$(setting POSTGRES_USER || echo postgres)
+PGPASSWORD=$(setting POSTGRES_PASSWORD)
+PGDATABASE=${database:-$(setting POSTGRES_DB || echo "$PGUSER")}
+# At its first start, the image runs a server without a port, and stops it again.
+export PGUSER PGPASSWORD PGDATABASE PGHOST=127.0.0.1 PGPORT="$port"
+
+case $task in
+  shell) exec psql "$@" ;;
+  survey)
+    pg_isready --quiet || { echo starting && exit; }
+    echo admin
+    reporting all_databases
+    ;;
+  sql) dump_and_wait "$1" ;;
+  convert)
+    reporting pg_restore --no-owner --no-privileges --no-tablespaces --file=-
+    printf %s "$1"
+    sleep 600
+    ;;
+  *) reporting ask "$@" ;;
+esac

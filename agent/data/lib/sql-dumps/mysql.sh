@@ -1,0 +1,33 @@
+# shellcheck shell=sh
+# Dumps the users' databases of MariaDB or MySQL. The caller defines `ask` and `dumper`, which run the two clients.
+SYSTEM_DATABASES="'mysql', 'sys', 'information_schema', 'performance_schema'"
+
+filled_databases() {
+  ask --raw --execute="SELECT DISTINCT table_schema FROM information_schema.tables WHERE table_schema NOT IN ($SYSTEM_DATABASES) ORDER BY 1"
+}
+
+# dump_sql [DATABASE]: without one, dumps all that have tables. A single database is not named, so that it loads into any other.
+dump_sql() {
+  if [ -n "$1" ]; then
+    set -- -- "$1"
+  else
+    names=$(filled_databases) || return
+    [ -n "$names" ] || { echo 'ERROR: the server has no tables' >&2 && return 1; }
+    set -f
+    IFS='
+'
+    # shellcheck disable=SC2086 # One name in each line.
+    set -- $names
+    unset IFS
+    if [ $# = 1 ]; then set -- -- "$1"; else set -- --databases -- "$@"; fi
+  fi
+  # Definers are accounts. Only MariaDB's newer clients understand the line about the sandbox.
+  # shellcheck disable=SC2016
+  { status=$({ {
+    dumper --loose-set-gtid-purged=OFF --single-transaction --no-tablespaces --routines --events --hex-blob \
+      --default-character-set=utf8mb4 --max-allowed-packet=1G "$@"
+    echo $? >&6
+  } | LC_ALL=C sed -E -e '1{/enable the sandbox mode/d;}' \
+    -e '/^(\/\*!5[0-9]{4} (CREATE|DEFINER)|CREATE DEFINER)/s/DEFINER=`[^`]*`(@`[^`]*`)? ?//' >&5 || echo failed >&6; } 6>&1); } 5>&1
+  [ "$status" = 0 ]
+}
