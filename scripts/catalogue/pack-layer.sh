@@ -52,6 +52,7 @@ mysql) conda mysql-server=8 mysql-client=8 ;;
 gitea) conda gitea ;;
 ollama) conda 'ollama=*=cpu*' ;;
 mariadb) debian mariadb-server ;;
+tar) debian tar gzip ;;
 miniflux | mosquitto | syncthing | qbittorrent-nox) debian "$name" ;;
 wordpress) debian wordpress wordpress-theme-twentytwentyfive apache2 libapache2-mod-php php-curl php-mysql php-xml ;;
 zigbee2mqtt) npm_install zigbee2mqtt ;;

@@ -41,7 +41,7 @@ export const PROGRAMS: Readonly<Record<string, Program>> = {
     ports: [3306, 33_060],
   },
   'library/wordpress': {
-    layers: ['wordpress'],
+    layers: ['tar', 'wordpress'],
     files: {
       start: 'wordpress.sh',
       'etc/apache2/apache2.conf': 'apache.conf',

@@ -5,7 +5,9 @@ import { Readable } from 'node:stream';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { extract, pack } from 'tar-stream';
 import { expect, test } from 'vitest';
-import type { Project } from '../../../cli/lib/deploys/export/compose-files.ts';
+import { layoutOf } from '../../../cli/lib/deploys/export/layout.ts';
+import type { Project } from '../../../cli/lib/deploys/export/project.ts';
+import type { ExportedApp } from '../../../cli/lib/deploys/export/read-app.ts';
 import { downloadCode } from '../../../cli/lib/deploys/export/download-code.ts';
 import { ExportFolder } from '../../../cli/lib/deploys/export/export-folder.ts';
 import { dockerfileOf } from '../../../cli/lib/deploys/export/export-images.ts';
@@ -47,16 +49,29 @@ test('lists published ports as Compose writes them, and gives their process its 
     ports: [],
     domains: [],
     jobs: [],
+    databases: [],
     containers: [],
     otherAddons: [],
     skippedVolumes: [],
   };
   const release = { version: 1, created_at: '', description: '' };
   const names = { group: 'blog', services: [] };
+  const rules = { allow: 'home' };
+  const app = {
+    ...none,
+    id: '1',
+    name: 'blog',
+    published,
+    names,
+    config: {},
+    rules,
+    release,
+  } as unknown as ExportedApp;
+  const dns = { type: 'dns', command: 'serve', defaults: null, isPulled: false, fields: { image: 'a' } };
   const project = {
-    app: { ...none, id: '1', name: 'blog', published, names, config: {}, rules: { allow: 'home' }, release },
-    processes: [{ type: 'dns', command: 'serve', defaults: null }],
-    databases: [{ kind: 'redis', service: 'cache', vars: [], password: 'x' }],
+    members: [{ app, layout: layoutOf(app), processes: [dns] }],
+    databases: [{ kind: 'redis', service: 'cache', password: 'x' }],
+    leftOut: [],
   } as unknown as Project;
   expect(leftBehind(project)).toEqual([
     expect.stringMatching(/no TLS.*: cache$/),
@@ -65,8 +80,8 @@ test('lists published ports as Compose writes them, and gives their process its 
       '"53:5000/udp" for dns, "70-71:90-91/tcp" for dns (Docker sends no PROXY header)',
     ),
   ]);
-  expect(processService(project.app, project.processes[0]!)).toMatchObject({ environment: { PORT: '5000' } });
-  expect(processService(project.app, { ...project.processes[0]!, wantsBuffering: true })).toMatchObject({
+  expect(processService(app, dns)).toMatchObject({ environment: { PORT: '5000' } });
+  expect(processService(app, { ...dns, wantsBuffering: true })).toMatchObject({
     environment: { KITH_OWN_BUFFERING: '1' },
   });
 });
@@ -77,13 +92,39 @@ test("opens an image's published ports, and moves its web ports out of their way
     { type: 'web', protocol: 'udp', port: 53, count: 1, inside: 53, admits: { allow: [['home']] } },
   ];
   const rules = { 'https-port': '443', 'port:81': 'auto' };
-  const app = { published, rules, formation: [] } as unknown as Project['app'];
+  const app = { published, rules, formation: [] } as unknown as ExportedApp;
   expect(servicePorts(app, { type: 'web', defaults: {} }, 80)).toEqual([
     '${WEB_ADDRESS:-127.0.0.1:8082}:80',
     '127.0.0.1:8083:443',
     '127.0.0.1:8084:81',
     '8081:22/tcp',
     '${PORTS_ADDRESS:-127.0.0.1}:53:53/udp',
+  ]);
+});
+
+test("names several apps' services as their group does, and gives each its own web ports", () => {
+  const webApp = (name: string, host: string | null, published: readonly object[]) =>
+    ({
+      id: name,
+      name,
+      published,
+      rules: {},
+      formation: [{ type: 'web', quantity: 2 }],
+      names: { services: host === null ? [] : [{ type: 'web', names: [host, 'alias'] }] },
+    }) as unknown as ExportedApp;
+  const apps = [
+    webApp('shop', null, []),
+    webApp('shop-proxy', 'web', [{ protocol: 'tcp', port: 8081, count: 1 }]),
+  ];
+  const [first, second] = apps.map((app) => layoutOf(app, apps));
+  expect(['shop', 'shop-proxy', 'other'].map((id) => first?.serviceOf(id, 'web'))).toEqual([
+    'shop-web',
+    'web',
+    undefined,
+  ]);
+  expect([first?.web, second?.web]).toEqual([
+    { port: 8082, variable: 'WEB_ADDRESS' },
+    { port: 8084, variable: 'WEB_ADDRESS_SHOP_PROXY' },
   ]);
 });
 

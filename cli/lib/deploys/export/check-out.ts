@@ -4,16 +4,19 @@ import { clone } from '../push/clone.ts';
 import { gitBase } from '../push/git-setup.ts';
 import type { Context } from '../../line/context.ts';
 import { hasProgram, runProgram, succeeds } from '../../hosts/service/program.ts';
+import type { ExportFolder } from './export-folder.ts';
 
 /** Clones the app's repository, at the slug's commit. Returns a note if the source is not available. */
 export async function checkOut(
   context: Context,
   app: string,
   { commit, format, origin }: SlugRef,
-  cwd: string,
+  folder: ExportFolder,
+  suffix: string,
 ): Promise<readonly string[]> {
+  const cwd = folder.path(`source${suffix}`);
   const lacking = (reason: string): string[] => [
-    `There is no source folder, because ${reason}. The built app is in ${format === 'image' ? 'the image' : 'images/slug.tar.gz'}`,
+    `There is no source${suffix} folder, because ${reason}. The built app is in ${format === 'image' ? 'the image' : `images/slug${suffix}.tar.gz`}`,
   ];
   const notPushed = lacking('the release was not pushed to this app with git');
   if (origin !== undefined) return [];

@@ -1,55 +1,31 @@
-import type { ConfigVars } from '../../../../src/api/config-vars.ts';
 import { isArg } from '../../../../src/lib/settings/sealed-words.ts';
-import { INTERNAL_HOST } from '../../../../src/lib/names/internal-host.ts';
-import { aliasOf, aliasUrl } from '../../data/databases/url-alias.ts';
 import { composeText, literal } from './compose-text.ts';
+import { SERVERS } from './database-servers.ts';
 import { folderMounts } from './host-folders.ts';
+import { movedConfig } from './moved-config.ts';
 import { systemMounts } from './privilege-keys.ts';
-import { DYNO_USER, portOfProcess, processService, type Process, settingsOf } from './process-service.ts';
+import { DYNO_USER, processService, type Process, settingsOf } from './process-service.ts';
 import { projectNetworks } from './networks.ts';
-import type { ExportedApp } from './read-app.ts';
-import type { SavedDatabase, SavedFile } from './save-data.ts';
-import { realName } from '../../../../src/lib/settings/dotted-names.ts';
-
-export type Project = {
-  readonly app: ExportedApp;
-  /** Part of the volumes' names, so that the data of an earlier export is never mistaken for this one's. */
-  readonly stamp: string;
-  readonly commit: string | null;
-  readonly processes: readonly Process[];
-  readonly databases: readonly SavedDatabase[];
-  readonly files: readonly SavedFile[];
-  /** The image that unpacks volumes. Null without volumes. */
-  readonly tarImage: string | null;
-};
+import { serviceName, volumesOf, type Member, type Project } from './project.ts';
+import type { SavedDatabase } from './save-data.ts';
 
 const RESTORE = 'restore-volumes';
-const INTERNAL_ADDRESS = new RegExp(`${INTERNAL_HOST}:\\d+`, 'g');
-const SERVERS = {
-  postgresql: {
-    passwordVar: 'PASSWORD',
-    url: (host: string, password: string): string => `postgres://app:${password}@${host}:5432/app`,
-    // During the restore, the server has no TCP port.
-    test: '/usr/lib/postgresql/*/bin/pg_isready --host=127.0.0.1',
-    fields: { environment: { PGHOST: '/tmp', PGUSER: 'app' }, stop_signal: 'SIGINT', shm_size: '256m' },
-  },
-  redis: {
-    passwordVar: 'REDISCLI_AUTH',
-    url: (host: string, password: string): string => `redis://default:${password}@${host}:6379`,
-    test: '[ "$$(redis-cli PING)" = PONG ]',
-    fields: {},
-  },
-};
 
 export function composeFile(project: Project): string {
-  const { app, stamp, processes, databases, tarImage } = project;
+  const { members, stamp, databases, tarImage } = project;
+  const [{ app }] = members;
   const services = Object.fromEntries([
-    ...processes.map((process) => [process.type, appService(project, process)]),
+    ...members.flatMap((member) =>
+      member.processes.map((process) => [
+        serviceName(member, process.type),
+        appService(project, member, process),
+      ]),
+    ),
     ...databases.map((database) => [database.service, databaseService(database)]),
-    ...(tarImage === null ? [] : [[RESTORE, restoreService(project, tarImage)]]),
+    ...(tarImage === null ? [] : [[RESTORE, restoreService(members, tarImage)]]),
   ]);
   const names = [
-    ...app.volumes.map(({ name }) => `volume-${name}`),
+    ...volumesOf(members).map(({ name }) => `volume-${name}`),
     ...databases.map(({ service }) => service),
     ...(tarImage === null ? [] : [RESTORE]),
   ];
@@ -57,68 +33,29 @@ export function composeFile(project: Project): string {
   return composeText(`${app.name} v${app.release.version}. See README.md.`, {
     services,
     volumes,
-    networks: projectNetworks(app.names),
+    networks: projectNetworks(members.map((member) => member.app.names)),
   });
 }
 
 /** Holds the secrets. Compose's versions disagree on the quoting of `env_file`, so the services extend this file. */
 export function configFile(project: Project): string {
-  const environment = Object.fromEntries(
-    Object.entries(configOf(project)).map(([key, value]) => [key, literal(value)]),
-  );
+  const programs = project.members.flatMap((member) => {
+    const environment = movedConfig(project, member);
+    const bases = member.processes.map((process) => splitService(member, process));
+    return bases.map(({ base, secret }) => [base, { environment, ...secret }]);
+  });
   const servers = project.databases.map(({ service, kind, password }) => [
     service,
     { environment: { [SERVERS[kind].passwordVar]: password } },
   ]);
-  const programs = project.processes.flatMap((process) => {
-    const { base, secret } = splitService(project.app, process);
-    return base === 'app' ? [] : [[base, { environment, ...secret }]];
-  });
   return composeText('Config vars and passwords. Write each $ as $$.', {
-    services: { app: { environment }, ...Object.fromEntries([...programs, ...servers]) },
+    services: Object.fromEntries([...programs, ...servers]),
   });
 }
 
-/** The config vars, with the addresses that databases and internal ports have in the project. */
-export function configOf({ app, commit, databases, processes }: Project): ConfigVars {
-  const moved = new Map<string, string>();
-  for (const { type, address } of app.ports) {
-    const process = processes.find((each) => each.type === type);
-    if (process !== undefined) moved.set(address, `${type}:${portOfProcess(app, process)}`);
-  }
-  const urls = databases.flatMap(({ kind, vars, service, password }) =>
-    vars.flatMap((key) => {
-      const url = URL.parse(app.config[key] ?? '');
-      return url === null ? [] : [{ key, url, now: SERVERS[kind].url(service, password) }];
-    }),
-  );
-  const move = (value: string): string => {
-    const alias = aliasOf(value, urls);
-    const same = urls.find(({ key }) => key === alias?.sameAs);
-    if (alias !== null && same !== undefined) return aliasUrl(alias, same.now);
-    return urls
-      .reduce((text, { url, now }) => text.replaceAll(url.href, now), value)
-      .replaceAll(INTERNAL_ADDRESS, (address) => moved.get(address) ?? address);
-  };
-  const platform = ['KITH', 'HEROKU'].flatMap((prefix) => [
-    [`${prefix}_APP_NAME`, app.name],
-    [`${prefix}_APP_ID`, app.id],
-    [`${prefix}_RELEASE_VERSION`, `v${app.release.version}`],
-  ]);
-  return {
-    ...Object.fromEntries([
-      ...Object.entries(app.config)
-        .filter(([key]) => !isArg(key))
-        .map(([key, value]) => [realName(key), move(value)]),
-      ...platform,
-    ]),
-    HEROKU_RELEASE_CREATED_AT: app.release.created_at,
-    HEROKU_SLUG_COMMIT: commit ?? '',
-    HEROKU_SLUG_DESCRIPTION: app.release.description,
-  };
-}
-
-function appService({ app, databases, files }: Project, process: Process): object {
+function appService(project: Project, member: Member, process: Process): object {
+  const { app, files } = member;
+  const databases = project.databases.filter(({ id }) => app.databases.some(({ addon }) => addon.id === id));
   // Without `nocopy`, Docker would fill the volume from the image before it is restored.
   const volumes = app.volumes.flatMap(({ name, mounts }) =>
     mounts
@@ -128,7 +65,7 @@ function appService({ app, databases, files }: Project, process: Process): objec
       ),
   );
   const mounted = files.filter(({ type }) => type === process.type).map(({ file, path }) => bind(file, path));
-  const { base, open } = splitService(app, process);
+  const { base, open } = splitService(member, process);
   return {
     extends: { file: 'config.yaml', service: base },
     ...open,
@@ -139,21 +76,38 @@ function appService({ app, databases, files }: Project, process: Process): objec
       ...systemMounts(settingsOf(app, process)),
     ],
     depends_on: {
+      ...declaredDependencies(project, member),
       ...Object.fromEntries(databases.map(({ service }) => [service, { condition: 'service_healthy' }])),
       ...(volumes.length === 0 ? {} : { [RESTORE]: { condition: 'service_completed_successfully' } }),
     },
   };
 }
 
+/** The `depends_on` of the project's own file. A task that has run, or a service that stays behind, is not waited for. */
+function declaredDependencies({ members, dependencies }: Project, { app }: Member): object {
+  const entries = (dependencies.get(app.id) ?? []).flatMap(({ service, condition }) =>
+    members.flatMap((other) => {
+      const { type } = other.app.names.services.find(({ names }) => names[0] === service.toLowerCase()) ?? {};
+      const isRunning = other.app.formation.some((each) => each.type === type && each.quantity > 0);
+      if (type === undefined || !isRunning) return [];
+      const checks = other.app.checks.find((each) => each.type === type)?.checks ?? [];
+      const isAwaited = condition === 'service_healthy' && checks.some(({ uptime }) => uptime === undefined);
+      return [[serviceName(other, type), { condition: isAwaited ? condition : 'service_started' }]];
+    }),
+  );
+  return Object.fromEntries(entries);
+}
+
 /** If the app has sealed words, its commands are secrets too, and go into the service of config.yaml named `base`. */
 function splitService(
-  app: ExportedApp,
+  { app, layout }: Member,
   process: Process,
 ): { readonly base: string; readonly open: object; readonly secret: object } {
-  const service = processService(app, process);
-  if (!Object.keys(app.config).some(isArg)) return { base: 'app', open: service, secret: {} };
+  const service = processService(app, process, layout);
+  const base = `app${layout.suffix}`;
+  if (!Object.keys(app.config).some(isArg)) return { base, open: service, secret: {} };
   const { command, entrypoint, healthcheck, ...open }: Record<string, unknown> = { ...service };
-  return { base: `app-${process.type}`, open, secret: { command, entrypoint, healthcheck } };
+  return { base: `${base}.${process.type}`, open, secret: { command, entrypoint, healthcheck } };
 }
 
 function databaseService({ kind, service, image, file }: SavedDatabase): object {
@@ -169,12 +123,21 @@ function databaseService({ kind, service, image, file }: SavedDatabase): object 
   };
 }
 
-function restoreService({ app, processes }: Project, image: string): object {
-  const volumes = app.volumes.map(({ name }) => `volume-${name}:/volumes/${name}`);
+function restoreService(members: readonly Member[], image: string): object {
+  const all = volumesOf(members);
+  const volumes = all.map(({ name }) => `volume-${name}:/volumes/${name}`);
+  // Dynos that ran as processes had another user.
+  const ofSlugs = all.filter(({ name, owner }) => {
+    const users = members.filter(({ app }) => app.volumes.some((each) => each.name === name));
+    const decider = users.find(({ app }) => app.id === owner) ?? users[0];
+    return decider?.processes.some(({ defaults }) => defaults === null);
+  });
   return {
     ...scriptService(image, 'volumes', [bind('volumes', '/archives'), `${RESTORE}:/state`, ...volumes]),
-    // Dynos that ran as processes had another user.
-    environment: { OWNER: processes.some(({ defaults }) => defaults === null) ? DYNO_USER : '' },
+    environment: { OWNER: DYNO_USER, OWNED: ofSlugs.map(({ name }) => name).join(' ') },
+    // The image may be an app's, with its own user and check.
+    user: '0:0',
+    healthcheck: { disable: true },
     network_mode: 'none',
   };
 }
@@ -182,8 +145,8 @@ function restoreService({ app, processes }: Project, image: string): object {
 function scriptService(image: string, script: string, volumes: readonly string[]): object {
   return {
     image,
-    entrypoint: ['bash', '/start'],
-    volumes: [bind(`scripts/${script}`, '/start'), ...volumes],
+    entrypoint: ['/bin/bash', '/kith-start'],
+    volumes: [bind(`scripts/${script}`, '/kith-start'), ...volumes],
   };
 }
 

@@ -19,7 +19,11 @@ export type Code = {
 };
 
 /** Saves the blobs of a slug transfer as image layers, and verifies their hashes. */
-export async function downloadCode(transfer: Readable, images: ImageFolder): Promise<Code> {
+export async function downloadCode(
+  transfer: Readable,
+  images: ImageFolder,
+  suffix: string = '',
+): Promise<Code> {
   const entries = extract();
   // The loop below receives the error.
   pipeline(transfer, entries).catch(() => {});
@@ -32,7 +36,7 @@ export async function downloadCode(transfer: Readable, images: ImageFolder): Pro
     const id = entry.header.name;
     const digest = createHash('sha256');
     if (!/^[\da-f]{64}$/.test(id)) throw damaged();
-    await saveBlob(code, id, Readable.from(hashed(entry as AsyncIterable<Buffer>, digest)), images);
+    await saveBlob(code, id, Readable.from(hashed(entry as AsyncIterable<Buffer>, digest)), images, suffix);
     if (digest.digest('hex') !== id) throw damaged();
   }
   if (code === null) throw damaged();
@@ -55,18 +59,21 @@ async function saveBlob(
   id: string,
   bytes: Readable,
   images: ImageFolder,
+  suffix: string,
 ): Promise<void> {
+  const name = id === slug.id ? `slug${suffix}` : `layer-${id.slice(0, 16)}`;
+  const known = images.findLayer(name);
   const isTop = [slug, ...Object.values(slug.images ?? {})].some((each) => each.id === id);
   // The source is cloned instead, because a transfer has no bundles after a rollback.
   if (bundlesOfSlug(slug).some((each) => each === id)) await finished(bytes.resume());
   else if (isTop && slug.format === 'image') configs.set(id, await buffer(bytes));
-  else {
+  else if (known !== undefined) {
+    layers.set(id, known);
+    await finished(bytes.resume());
+  } else {
     const tar: Readable = bytes.compose(createZstdDecompress(ZLIB_CHUNKS));
     const isOfApp = slug.format !== 'image' && id !== ownStackOf(slug);
-    layers.set(
-      id,
-      await images.addLayer(isTop ? 'slug' : `layer-${id.slice(0, 16)}`, isOfApp ? appTar(tar) : tar),
-    );
+    layers.set(id, await images.addLayer(name, isOfApp ? appTar(tar) : tar));
   }
 }
 

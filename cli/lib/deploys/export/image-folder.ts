@@ -25,6 +25,7 @@ export const ZLIB_CHUNKS = { chunkSize: 1024 * 1024 };
 export class ImageFolder {
   readonly #folder: ExportFolder;
   readonly #entries = new Map<string, Entry>();
+  readonly #layers = new Map<string, Layer>();
 
   constructor(folder: ExportFolder) {
     this.#folder = folder;
@@ -34,18 +35,26 @@ export class ImageFolder {
     return this.#entries.size === 0;
   }
 
+  /** A layer that another app of the export has brought. */
+  findLayer(name: string): Layer | undefined {
+    return this.#layers.get(name);
+  }
+
   async addLayer(name: string, tar: AsyncIterable<Buffer>): Promise<Layer> {
     const digest = createHash('sha256');
     const file = `${name}.tar.gz`;
     await this.#folder.write(`images/${file}`, gzipped(hashed(tar, digest)));
-    return { file, diffId: `sha256:${digest.digest('hex')}` };
+    const layer = { file, diffId: `sha256:${digest.digest('hex')}` };
+    this.#layers.set(name, layer);
+    return layer;
   }
 
   /** Returns the image's full name. */
   async addImage(name: string, config: Buffer, layers: readonly Layer[]): Promise<string> {
     const id = hash('sha256', config);
     const tag = `${NO_REGISTRY}/${name}:${id.slice(0, 12)}`;
-    if (!this.#entries.has(tag)) await this.#folder.write(`images/${id}.json`, config);
+    const isSaved = this.#entries.values().some(({ Config }) => Config === `${id}.json`);
+    if (!isSaved) await this.#folder.write(`images/${id}.json`, config);
     this.#entries.set(tag, { Config: `${id}.json`, RepoTags: [tag], Layers: layers.map(({ file }) => file) });
     return tag;
   }

@@ -1,11 +1,8 @@
 /* A database that was kept from beside the code is a link into its volume. An export has those links in a top layer. */
-import { createReadStream } from 'node:fs';
 import { posix } from 'node:path';
-import { pipeline } from 'node:stream/promises';
-import { createGunzip } from 'node:zlib';
-import { extract, pack, type Header } from 'tar-stream';
+import { pack, type Header } from 'tar-stream';
 import { CliError } from '../../line/cli-error.ts';
-import { ZLIB_CHUNKS } from './image-folder.ts';
+import { layerEntries } from './layer-entries.ts';
 import type { AppVolume } from './read-app.ts';
 
 export type Link = { readonly path: string; readonly target: string };
@@ -30,7 +27,7 @@ export function linksOf(volumes: readonly AppVolume[], type: string): readonly L
  * @param below the files of the image's layers, lowest first
  */
 export async function* linkLayer(links: readonly Link[], below: readonly string[]): AsyncGenerator<Buffer> {
-  const tree = await readTree(below);
+  const tree = await layerEntries(below, ({ type }) => type === 'directory' || type === 'symlink');
   const entries = new Map<string, Entry>();
   for (const { path, target } of links) {
     let [folder, header]: [string, Entry] = ['/', ROOT];
@@ -47,23 +44,6 @@ export async function* linkLayer(links: readonly Link[], below: readonly string[
     tar.entry({ name: path.slice(1), type, mode, uid, gid, linkname, mtime: new Date(0) });
   tar.finalize();
   yield* tar as AsyncIterable<Buffer>;
-}
-
-async function readTree(files: readonly string[]): Promise<Tree> {
-  const tree = new Map<string, Header>();
-  for (const file of files) {
-    const entries = extract();
-    // The loop below receives the error.
-    pipeline(createReadStream(file), createGunzip(ZLIB_CHUNKS), entries).catch(() => {});
-    for await (const entry of entries) {
-      const { header } = entry;
-      const path = posix.resolve('/', header.name);
-      if (header.type === 'directory' || header.type === 'symlink') tree.set(path, header);
-      else tree.delete(path.replace('/.wh.', '/'));
-      entry.resume();
-    }
-  }
-  return tree;
 }
 
 function realPath(tree: Tree, path: string): string {

@@ -2,6 +2,7 @@ import type { ContainerResource } from '../../../../src/api/dynos/container.ts';
 import { networkModeOf } from '../../../../src/ledger/containers/network-mode.ts';
 import { privilegesOf } from '../../../../src/ledger/containers/privileges.ts';
 import { literal } from './compose-text.ts';
+import type { Layout } from './layout.ts';
 import { extraHostsOf } from '../../../../src/ledger/containers/extra-hosts.ts';
 
 /** The other app is not part of the export. Compose refuses to start until the user names its container. */
@@ -9,7 +10,11 @@ const OUTSIDE =
   'container:${NETWORK_CONTAINER:?set it to the container whose network this service shares, such as its VPN}';
 
 /** Overrides the keys that Docker rejects beside `network_mode`. */
-export function networkKeys(settings: Partial<ContainerResource>, pinned: readonly string[] = []): object {
+export function networkKeys(
+  settings: Partial<ContainerResource>,
+  pinned: readonly string[] = [],
+  serviceOf?: Layout['serviceOf'],
+): object {
   const mode = networkModeOf({ ...settings, isOffline: settings.offline === true });
   const hasTun = privilegesOf(settings, 'capability').some(
     ({ name }) => name === 'NET_ADMIN' || name === 'ALL',
@@ -24,21 +29,19 @@ export function networkKeys(settings: Partial<ContainerResource>, pinned: readon
   if (mode.tag === 'own') return { ...devices, ...names };
   const shared = { ...devices, ports: undefined, networks: undefined };
   if (mode.tag !== 'sidecar') return { ...shared, ...names, network_mode: mode.tag };
-  return {
-    ...shared,
-    network_mode: mode.lender.app === settings.app?.id ? `service:${mode.lender.type}` : OUTSIDE,
-  };
+  const lender = serviceOf?.(mode.lender.app, mode.lender.type);
+  return { ...shared, network_mode: lender === undefined ? OUTSIDE : `service:${lender}` };
 }
 
 /** For the README. Empty for a type that has a network to itself. */
-export function networkNotes(settings: ContainerResource): readonly string[] {
-  const { type, app } = settings;
+export function networkNotes(settings: ContainerResource, serviceOf: Layout['serviceOf']): readonly string[] {
+  const service = serviceOf(settings.app.id, settings.type);
   const mode = networkModeOf(settings);
-  if (mode.tag === 'host') return [`\`${type}\` opens its ports directly on the host.`];
+  if (mode.tag === 'host') return [`\`${service}\` opens its ports directly on the host.`];
   if (mode.tag !== 'sidecar') return [];
   const step =
-    mode.lender.app === app.id
+    serviceOf(mode.lender.app, mode.lender.type) !== undefined
       ? ''
       : ' Start that first, and write `NETWORK_CONTAINER=NAME` to the file `.env`.';
-  return [`\`${type}\` uses the network and ports of another container.${step}`];
+  return [`\`${service}\` uses the network and ports of another container.${step}`];
 }

@@ -13,6 +13,7 @@ import { EXIT_TIMEOUT_MS } from '../../../../src/dynos/life/timeouts.ts';
 import { literal } from './compose-text.ts';
 import type { TypeImage } from './export-images.ts';
 import { healthCheckOf } from './health-check.ts';
+import { layoutOf, type Layout } from './layout.ts';
 import { gpuResources, privilegeKeys } from './privilege-keys.ts';
 import { serviceNetworks } from './networks.ts';
 import type { ExportedApp } from './read-app.ts';
@@ -29,6 +30,7 @@ export type Process = TypeImage & {
 
 export const DYNO_USER = `${DYNO_UID}:${DYNO_UID}`;
 const ANY_PORT = 5000;
+const HTTP_PORT = 80;
 /** The function keeps the profile scripts from seeing or changing the command. */
 const WITH_PROFILE = [
   '/bin/bash',
@@ -38,7 +40,7 @@ const WITH_PROFILE = [
 ];
 
 /** The Compose service that runs a process type as its dynos ran, apart from config vars and mounts. */
-export function processService(app: ExportedApp, process: Process): object {
+export function processService(app: ExportedApp, process: Process, layout: Layout = layoutOf(app)): object {
   const { type, defaults, fields } = process;
   const { quantity = 0, size = '', pin } = app.formation.find((each) => each.type === type) ?? {};
   const limits = limitKeys(settingsOf(app, process), size);
@@ -62,23 +64,21 @@ export function processService(app: ExportedApp, process: Process): object {
     ...(quantity === 0
       ? { profiles: ['manual'], deploy: gpus }
       : { restart: 'unless-stopped', deploy: { replicas: quantity, ...gpus } }),
-    ports: servicePorts(app, process, port),
-    networks: serviceNetworks(app.names, type),
+    ports: servicePorts(app, process, port, layout.web),
+    networks: serviceNetworks(app.names, type, layout.serviceOf(app.id, type) ?? type),
     devices: pin?.devices.length ? pin.devices.map(literal) : undefined,
     ...limits.keys,
     stop_grace_period: `${settingsOf(app, process).stop_timeout ?? EXIT_TIMEOUT_MS / 1_000}s`,
     ...privilegeKeys(settingsOf(app, process)),
-    ...networkKeys(settingsOf(app, process), pin?.devices),
+    ...networkKeys(settingsOf(app, process), pin?.devices, layout.serviceOf),
     healthcheck: healthCheckOf(checks, port, shell),
   };
 }
 
 export function portOfProcess(app: ExportedApp, process: Process): number {
-  return (
-    fixedPort(app, process) ??
-    app.names.services.find(({ type }) => type === process.type)?.ports[0] ??
-    ANY_PORT
-  );
+  const named = app.names.services.find(({ type }) => type === process.type);
+  // On Kith, port 80 of a service name leads to $PORT.
+  return fixedPort(app, process) ?? (named === undefined ? ANY_PORT : (named.ports[0] ?? HTTP_PORT));
 }
 
 function fixedPort(app: ExportedApp, process: Process): number | null {

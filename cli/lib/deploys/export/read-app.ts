@@ -1,5 +1,6 @@
-import { ENGINES } from '../../../../src/lib/databases/engines.ts';
+import { serverKind, type DatabaseEngine } from '../../../../src/lib/databases/engines.ts';
 import type { AddonResource } from '../../../../src/api/addons/addon.ts';
+import type { AppRef } from '../../../../src/api/app.ts';
 import type { ConfigVars } from '../../../../src/api/config-vars.ts';
 import type { ContainerResource } from '../../../../src/api/dynos/container.ts';
 import type { DomainResource } from '../../../../src/api/routing/domain.ts';
@@ -11,28 +12,34 @@ import type { PublishedPortResource } from '../../../../src/api/routing/publishe
 import type { FolderResource } from '../../../../src/api/data/folder.ts';
 import type { ReleaseResource } from '../../../../src/api/deploys/release.ts';
 import type { ServiceNamesResource } from '../../../../src/api/routing/service-names.ts';
+import type { FileAccess } from '../../../../src/ledger/containers/container-types.ts';
 import type { Client } from '../../api/client.ts';
-import { CliError, UsageError } from '../../line/cli-error.ts';
+import { CliError } from '../../line/cli-error.ts';
 import { readShares, volumesPath, type VolumePath } from '../../data/volumes.ts';
 import type { RoutingResource } from '../../../../src/api/routing/routing.ts';
 import { orAbsent } from '../../api/or-absent.ts';
 import { withActiveLinks } from '../../../../src/lib/limits/volume-links.ts';
 
 export type AppDatabase = {
-  readonly kind: 'postgresql' | 'redis';
+  readonly kind: DatabaseEngine;
   readonly addon: AddonResource;
-  /** The config vars that have its URL. */
+  /** The config vars that it sets. */
   readonly vars: readonly string[];
 };
 
 export type AppVolume = {
-  /** `OWNER.NAME` for another app's volume. */
+  /** `OWNER.NAME`, unless it belongs to the app that the user named. */
   readonly name: string;
+  /** The id of its app. */
+  readonly owner: string;
   readonly apiPath: VolumePath;
   readonly mounts: readonly { readonly type: string; readonly path: string; readonly read_only?: boolean }[];
   /** See `VolumeResource.links`. */
   readonly links?: readonly string[] | undefined;
 };
+
+/** A file that a process type mounts at `path`. */
+export type AppFile = FileAccess & { readonly type: string; readonly path: string; readonly content: Buffer };
 
 /** An app as it runs now. */
 export type ExportedApp = {
@@ -48,8 +55,7 @@ export type ExportedApp = {
   readonly ports: readonly InternalPortResource[];
   readonly published: readonly PublishedPortResource[];
   readonly names: ServiceNamesResource;
-  /** The other apps of its group that the user can see. */
-  readonly groupApps?: readonly string[];
+  readonly files: readonly AppFile[];
   readonly jobs: readonly JobResource[];
   readonly domains: readonly DomainResource[];
   readonly rules: RoutingResource['rules'];
@@ -60,14 +66,15 @@ export type ExportedApp = {
   readonly skippedVolumes: readonly string[];
 };
 
-const KINDS: Readonly<Record<string, AppDatabase['kind']>> = {
-  [ENGINES.postgresql.provider]: 'postgresql',
-  [ENGINES.redis.provider]: 'redis',
+type Scope = {
+  /** The id of the app that the user named. */
+  readonly main: string;
+  /** Names of volumes and add-ons. */
+  readonly skip: readonly string[];
 };
 
-/** @param skip names of volumes and add-ons */
-export async function readApp(api: Client, wanted: string, skip: readonly string[]): Promise<ExportedApp> {
-  const { id, name } = await api.get(`/apps/${encodeURIComponent(wanted)}`);
+export async function readApp(api: Client, id: string, scope: Scope): Promise<ExportedApp> {
+  const { name } = await api.get(`/apps/${id}`);
   const path = `/apps/${id}` as const;
   const release = await api.get(`${path}/releases/current`);
   // A release that serves in place of a newer one has the newer vars of add-ons.
@@ -81,8 +88,7 @@ export async function readApp(api: Client, wanted: string, skip: readonly string
       hint: `To save its config vars, run \`kith config --shell -a ${name}\``,
     });
   }
-  const names = await api.get(`/kith${path}/service-names`);
-  const grouped = names.group === null ? [] : await api.get('/kith/service-names');
+  const containers = await api.get(`/kith${path}/containers`);
   return {
     id,
     name,
@@ -91,39 +97,51 @@ export async function readApp(api: Client, wanted: string, skip: readonly string
     config,
     formation: await api.get(`${path}/formation`),
     domains: await api.get(`${path}/domains`),
-    containers: await api.get(`/kith${path}/containers`),
+    containers,
+    files: await readFiles(api, id, containers),
     checks: await api.get(`/kith${path}/health-checks`),
     ports: await api.get(`/kith${path}/ports`),
-    names,
-    groupApps: grouped
-      .filter(({ group, app }) => group === names.group && app.id !== id)
-      .map(({ app }) => app.name),
+    names: await api.get(`/kith${path}/service-names`),
     jobs: await api.get(`/kith${path}/jobs`),
     folders: await api.get('/kith/folders'),
     published: await api.get(`/kith${path}/published-ports`),
     rules: (await api.get(`/kith${path}/routing`)).rules,
-    ...(await readData(api, id, skip)),
+    ...(await readData(api, { id, name }, scope)),
   };
 }
 
-async function readVolumes(api: Client, app: string): Promise<readonly AppVolume[]> {
+async function readFiles(
+  api: Client,
+  app: string,
+  containers: readonly ContainerResource[],
+): Promise<readonly AppFile[]> {
+  const found: AppFile[] = [];
+  for (const { type } of containers.filter(({ files }) => files.length > 0))
+    for (const [path, file] of Object.entries(await api.get(`/kith/apps/${app}/containers/${type}/files`)))
+      found.push({ ...file, type, path, content: Buffer.from(file.content, 'base64') });
+  return found;
+}
+
+async function readVolumes(api: Client, self: AppRef, main: string): Promise<readonly AppVolume[]> {
+  const app = self.id;
+  const placed = (owner: AppRef, id: string, name: string): Omit<AppVolume, 'mounts'> => ({
+    name: owner.id === main ? name : `${owner.name}.${name}`,
+    owner: owner.id,
+    apiPath: volumesPath(owner.id, id),
+  });
   const own = await api.get(volumesPath(app));
   const volumes = new Map<string, AppVolume>(
     withActiveLinks(own.map((each) => ({ ...each, createdAt: Date.parse(each.created_at) }))).map(
       ({ id, name, mount, links }) => [
         id,
-        { name, apiPath: volumesPath(app, id), mounts: mount === null ? [] : [mount], links },
+        { ...placed(self, id, name), mounts: mount === null ? [] : [mount], links },
       ],
     ),
   );
   for (const share of await readShares(api, app)) {
     if (share.volume === null || share.app.id !== app) continue;
     const { id, name, app: owner } = share.volume;
-    const volume = volumes.get(id) ?? {
-      name: `${owner.name}.${name}`,
-      apiPath: volumesPath(owner.id, id),
-      mounts: [],
-    };
+    const volume = volumes.get(id) ?? { ...placed(owner, id, name), mounts: [] };
     volumes.set(id, { ...volume, mounts: [...volume.mounts, share] });
   }
   return lendToRelease([...volumes.values()]);
@@ -142,27 +160,19 @@ function lendToRelease(volumes: readonly AppVolume[]): readonly AppVolume[] {
 
 async function readData(
   api: Client,
-  app: string,
-  skip: readonly string[],
+  app: AppRef,
+  { main, skip }: Scope,
 ): Promise<Pick<ExportedApp, 'volumes' | 'databases' | 'otherAddons' | 'skippedVolumes'>> {
-  const path = `/apps/${app}` as const;
-  const volumes = await readVolumes(api, app);
+  const path = `/apps/${app.id}` as const;
+  const volumes = await readVolumes(api, app, main);
   const attachments = await api.get(`${path}/addon-attachments`);
   const addons = [...(await api.get(`${path}/addons`))];
   // That list lacks the add-ons that other apps own.
   for (const { addon } of attachments) {
     if (!addons.some(({ id }) => id === addon.id)) addons.push(await api.get(`/addons/${addon.id}`));
   }
-  const names = [...volumes, ...addons].map(({ name }) => name);
-  const unknown = skip.find((name) => !names.includes(name));
-  if (unknown !== undefined) {
-    throw new UsageError(
-      `The app has no volume or add-on "${unknown}"`,
-      `It has: ${names.join(', ') || 'none'}`,
-    );
-  }
   const databases = addons.flatMap((addon): AppDatabase[] => {
-    const kind = KINDS[addon.addon_service.name];
+    const kind = serverKind(addon.addon_service.name)?.engine;
     const vars = attachments.filter((each) => each.addon.id === addon.id).flatMap((each) => each.config_vars);
     return kind === undefined || skip.includes(addon.name) ? [] : [{ kind, addon, vars }];
   });

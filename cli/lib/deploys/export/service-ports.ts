@@ -2,6 +2,7 @@ import type { PublishedPortResource } from '../../../../src/api/routing/publishe
 import { numbersText } from '../../../../src/ledger/published-ports/port-range.ts';
 import { otherPorts } from '../../../../src/ledger/traffic/web-ports-of.ts';
 import type { TypeImage } from './export-images.ts';
+import type { Layout } from './layout.ts';
 import type { ExportedApp } from './read-app.ts';
 
 type Process = Pick<TypeImage, 'defaults'> & { readonly type: string };
@@ -13,6 +14,7 @@ export function servicePorts(
   app: ExportedApp,
   process: Process,
   port: number,
+  web: Layout['web'] = { port: firstWebPort(app), variable: 'WEB_ADDRESS' },
 ): readonly string[] | undefined {
   const published = app.published
     .filter((each) => isOpened(app, process, each))
@@ -22,24 +24,32 @@ export function servicePorts(
     );
   if (process.type !== 'web') return published.length === 0 ? undefined : published;
   const count = Math.max(1, quantityOf(app, 'web'));
-  const at = (index: number): string => `127.0.0.1:${numbersText(firstWebPort(app) + index * count, count)}`;
+  const at = (index: number): string => `127.0.0.1:${numbersText(web.port + index * count, count)}`;
   const others = process.defaults === null ? [] : otherWebPorts(app);
   return [
-    `\${WEB_ADDRESS:-${at(0)}}:${port}`,
+    `\${${web.variable}:-${at(0)}}:${port}`,
     ...others.map((each, index) => `${at(index + 1)}:${each}`),
     ...published,
   ];
 }
 
-/** The start of a run of host ports that the app does not publish. */
-export function firstWebPort(app: ExportedApp): number {
-  const needed = Math.max(1, quantityOf(app, 'web')) * (1 + otherWebPorts(app).length);
-  return app.published
+export function webPortCount(app: ExportedApp): number {
+  return Math.max(1, quantityOf(app, 'web')) * (1 + otherWebPorts(app).length);
+}
+
+/** The start of a run of host ports that are not published. */
+export function firstWebPort(
+  app: ExportedApp,
+  published: readonly PublishedPortResource[] = app.published,
+  from: number = WEB_PORT,
+): number {
+  const needed = webPortCount(app);
+  return published
     .filter(({ protocol }) => protocol === 'tcp')
     .toSorted((a, b) => a.port - b.port)
     .reduce(
       (first, { port, count }) => (port < first + needed ? Math.max(first, port + count) : first),
-      WEB_PORT,
+      from,
     );
 }
 
