@@ -75,8 +75,8 @@ function Losses({ app }: AppProps): VNode {
       )}
       {addons.length > 0 && (
         <p>
-          Add-ons: <b>{addons.map(({ name }) => plainAddon(name)).join(', ')}</b>. PostgreSQL and Redis keep
-          their data for a week.
+          Add-ons: <b>{addons.map(({ name }) => plainAddon(name)).join(', ')}</b>. Kith's databases keep their
+          data for a week.
         </p>
       )}
       {others.length > 0 && <p>The other apps of its group stay: {namesOf(others)}.</p>}

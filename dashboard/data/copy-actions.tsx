@@ -13,16 +13,20 @@ import { List } from '../parts/table.tsx';
 import { FormerProject } from '../projects/former-project.tsx';
 import { RollBack } from '../updates/way-back.tsx';
 import { Download } from './download.tsx';
+import { DownloadSql } from './image-servers.tsx';
 import { WHILE_COPYING } from './limits.ts';
 import { FromTrash, OpenKept, PutBack, WholeVolume } from './restore-other.tsx';
 import { Restore } from './restore.tsx';
 import { useTrash } from '../trash/destroyed-apps.tsx';
 import { RestoreApp } from '../trash/restore-app.tsx';
-import { plainWords } from '../lib/plain-words.ts';
+import { engineOfAddon, plainWords } from '../lib/plain-words.ts';
 
 type Props<Copy> = { readonly copy: Copy; readonly apps: readonly AppOverview[] };
 
-const EXTENSIONS = { cluster: 'tar', volume: 'tar.zst', database: 'dump' } as const;
+const EXTENSIONS = { cluster: 'tar', volume: 'tar.zst' } as const;
+
+const dumpEndingOf = (addon: string | null | undefined): string =>
+  engineOfAddon(addon ?? '')?.dumpEnding ?? 'dump';
 
 export function BackupActions({
   copy,
@@ -53,13 +57,14 @@ export function BackupActions({
       <Download
         title={`Download backup ${id}`}
         path={`/kith/copies/${id}/file`}
-        fileName={`kith-${copy.app?.name ?? type}-${id}.${EXTENSIONS[type]}${isSealed ? '.age' : ''}`}
+        fileName={`kith-${copy.app?.name ?? type}-${id}.${type === 'database' ? dumpEndingOf(copy.subject_name) : EXTENSIONS[type]}${isSealed ? '.age' : ''}`}
       >
         <p>
           This is a backup of {plainWords(subject)}.{' '}
           {isSealed ? "It opens only with its schedule's passphrase." : 'The file is not encrypted.'}
         </p>
       </Download>
+      {type === 'volume' && owner !== undefined && <DownloadSql copy={copy} app={owner} />}
       <Delete title={`Delete backup ${id}`} copy={copy} />
     </>
   );
@@ -84,7 +89,7 @@ export function OtherActions({ copy, apps }: Props<OtherCopyResource>): VNode {
         <Download
           title={`Download copy ${id}`}
           path={`/kith/copies/${id}/file`}
-          fileName={`kith-${app?.name ?? 'copy'}-${id}.${kind === 'dump' ? 'dump' : 'tar.zst'}`}
+          fileName={`kith-${app?.name ?? 'copy'}-${id}.${kind === 'dump' ? dumpEndingOf(copy.name) : 'tar.zst'}`}
         >
           <p>This is a copy of {plainWords(subject)}. The file is not encrypted.</p>
         </Download>

@@ -1,4 +1,4 @@
-import { ALL_ENGINES } from '../../src/lib/databases/engines.ts';
+import { ALL_ENGINES, ENGINES } from '../../src/lib/databases/engines.ts';
 import type { DataResource } from '../../src/api/inventory/inventory-types.ts';
 import type { OtherCopyResource } from '../../src/api/data/other-copy-types.ts';
 import { DATA_NOUNS } from '../../src/api/inventory/describe-data.ts';
@@ -7,7 +7,7 @@ import { plainAddon, plainWords } from '../lib/plain-words.ts';
 /** `shop's database` or `shop's volume "uploads"`. */
 export function dataName({ type, name, app }: Pick<DataResource, 'type' | 'name' | 'app'>): string {
   if (app.name === '') return `The ${DATA_NOUNS[type]} "${name}"`;
-  const plain = type === 'postgresql' || type === 'redis' ? plainAddon(name, app.name) : name;
+  const plain = Object.hasOwn(ENGINES, type) ? plainAddon(name, app.name) : name;
   return plain === name ? `${app.name}'s ${DATA_NOUNS[type]} ${type === 'dyno' ? name : `"${name}"`}` : plain;
 }
 

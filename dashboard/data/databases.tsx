@@ -1,4 +1,4 @@
-import { ALL_ENGINES, ENGINES } from '../../src/lib/databases/engines.ts';
+import { ALL_ENGINES, ENGINES, serverKind } from '../../src/lib/databases/engines.ts';
 import type { VNode } from 'preact';
 import type { AddonResource } from '../../src/api/addons/addon.ts';
 import type { ServerStatus } from '../../src/api/servers/status-types.ts';
@@ -14,6 +14,8 @@ import { Card } from './card.tsx';
 import { confirmationOf } from './data-names.ts';
 import { addDatabase } from './create-database.ts';
 import { Download, today } from './download.tsx';
+import { ImageServerCard } from './image-servers.tsx';
+import { WHILE_COPYING } from './limits.ts';
 import { LoadDump } from './load-dump.tsx';
 import { RollBack } from './roll-back.tsx';
 import { Schedule } from './schedule.tsx';
@@ -34,6 +36,7 @@ const STATES = {
 export function Databases({ app }: AppProps): VNode {
   const addons = useResource(`/apps/${app.id}/addons`, { everyMs: 2_000 });
   const servers = useResource(`/kith/apps/${app.id}/servers`, { everyMs: 2_000 }).data ?? [];
+  const images = useResource(`/kith/apps/${app.id}/database-servers`, { everyMs: 10_000 }).data ?? [];
   const serverOf = ({ addon_service: service }: AddonResource): ServerStatus | undefined => {
     const [only, ...others] = servers.filter(({ engine }) => ENGINES[engine].provider === service.name);
     // With several, their own cards tell which one is down.
@@ -44,9 +47,12 @@ export function Databases({ app }: AppProps): VNode {
       <Loaded from={addons}>
         {(all) => (
           <div class="stack">
-            {all.length + servers.length === 0 && <Empty text="No databases." />}
+            {all.length + servers.length + images.length === 0 && <Empty text="No databases." />}
             {all.map((addon) => (
               <AddonCard key={addon.id} app={app} addon={addon} server={serverOf(addon)} />
+            ))}
+            {images.map((server) => (
+              <ImageServerCard key={server.process_type} app={app} server={server} />
             ))}
             {servers.map((status) => (
               <ServerCard key={status.app.id} status={status} />
@@ -61,11 +67,13 @@ export function Databases({ app }: AppProps): VNode {
 function AddonCard({ app, addon, server }: Props & { readonly server: ServerStatus | undefined }): VNode {
   const { id, name, state, plan } = addon;
   const isOwn = addon.app.id === app.id;
-  const hasDumps =
-    isOwn && state === 'provisioned' && addon.addon_service.name === ENGINES.postgresql.provider;
+  const kind = isOwn && state === 'provisioned' ? serverKind(addon.addon_service.name) : null;
+  const hasDumps = kind?.hasDumpBackups === true;
   const progress = useProgress(addon);
-  const isUp = hasDumps && server?.accepts_writes !== false;
-  const { data, error } = useResource(isUp ? `/kith/addons/${id}/postgres` : null, { everyMs: 10_000 });
+  const hasStatistics = kind === ENGINES.postgresql && server?.accepts_writes !== false;
+  const { data, error } = useResource(hasStatistics ? `/kith/addons/${id}/postgres` : null, {
+    everyMs: 10_000,
+  });
   const database = error === null ? data : null;
   const facts = {
     Progress: progress,
@@ -85,19 +93,18 @@ function AddonCard({ app, addon, server }: Props & { readonly server: ServerStat
       {hasDumps && mayAdminister() && (
         <Schedule subject={{ type: 'database', app: app.name, name }} holder={server?.primary.peer.id} />
       )}
-      {hasDumps && server && app.may.restore_data && <RollBack app={app} addon={addon} />}
+      {hasDumps && kind.replicates && server && app.may.restore_data && <RollBack app={app} addon={addon} />}
       {hasDumps && app.may.download_database && (
         <Download
           title={`Download ${name}`}
           path={`/kith/addons/${id}/dump`}
-          fileName={`${name}-${today()}.dump`}
+          fileName={`${name}-${today()}.${kind.dumpEnding}`}
         >
-          <p>
-            You get a dump of the current data, for <code>pg_restore</code>. The app keeps running.
-          </p>
+          <p>You get a {kind.title} dump of the current data. The app keeps running.</p>
         </Download>
       )}
-      {hasDumps && app.may.restore_data && <LoadDump addon={addon} />}
+      {hasDumps && app.may.restore_data && <LoadDump addon={addon} engine={kind.engine} />}
+      {kind !== null && app.may.operate && <Rotate addon={addon} />}
       {isOwn && app.may.operate && <Destroy app={app} addon={addon} />}
     </Card>
   );
@@ -106,7 +113,7 @@ function AddonCard({ app, addon, server }: Props & { readonly server: ServerStat
 /** What an add-on that is not ready waits for. */
 function useProgress(addon: AddonResource): string | undefined {
   const isPending = addon.state === 'provisioning';
-  const needsStack = isPending && ALL_ENGINES.some(({ provider }) => provider === addon.addon_service.name);
+  const needsStack = isPending && serverKind(addon.addon_service.name) !== null;
   const stacks = useResource(needsStack ? '/kith/stacks' : null).data;
   if (!isPending) return undefined;
   if (stacks?.awaited == null) return addon.provision_message ?? undefined;
@@ -134,6 +141,22 @@ function Add({ app }: AppProps): VNode {
   );
 }
 
+function Rotate({ addon: { id, name } }: Pick<Props, 'addon'>): VNode {
+  const run = (): Promise<unknown> => api.post(`/kith/addons/${id}/actions/rotate`, {}, WHILE_COPYING);
+  return (
+    <DialogButton
+      label="Change the password"
+      title={`Change the password of ${name}`}
+      action={{ name: 'Change', run }}
+    >
+      <p>
+        Each app that uses it restarts with new credentials. The old ones keep working until no dyno uses
+        them, for at most 30 minutes.
+      </p>
+    </DialogButton>
+  );
+}
+
 function Destroy({ app, addon: { id, name, addon_service: service } }: Props): VNode {
   const run = (): Promise<unknown> => api.delete(`/apps/${app.id}/addons/${id}`, {});
   return (
@@ -144,9 +167,7 @@ function Destroy({ app, addon: { id, name, addon_service: service } }: Props): V
       <p>
         This destroys {plainAddon(name, app.name)} with all its data, and restarts {app.name} without it.
       </p>
-      {ALL_ENGINES.some(({ provider }) => provider === service.name) && (
-        <p>A last dump stays under Backups for a week.</p>
-      )}
+      {serverKind(service.name) !== null && <p>A last dump stays under Backups for a week.</p>}
     </DialogButton>
   );
 }

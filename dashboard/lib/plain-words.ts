@@ -2,7 +2,7 @@
  * The API's sentences keep Heroku's words, because clients compare them. This rewrites them for people.
  * Commands in backticks and users' text in quotes stay as they are.
  */
-import { ALL_ENGINES } from '../../src/lib/databases/engines.ts';
+import { ALL_ENGINES, serverKind, type ServerKind } from '../../src/lib/databases/engines.ts';
 import type { AddonResource } from '../../src/api/addons/addon.ts';
 import { capitalised, formatMoment, formatRelative } from './format.ts';
 
@@ -14,16 +14,17 @@ type KnownAddon = Pick<AddonResource, 'name' | 'config_vars'> & {
   readonly addon_service: { readonly name: string };
 };
 
-const NOUNS = new Map([
-  ['kith-postgresql', 'database'],
-  ['kith-redis', 'Redis'],
-]);
+/** SQL databases are simply "the database". */
+const NOUNS = new Map<string, string>(
+  ALL_ENGINES.map(({ provider, title, hasDumpBackups }) => [provider, hasDumpBackups ? 'database' : title]),
+);
+const PROVIDERS = `(?:${[...NOUNS.keys()].join('|')})`;
 const GENERATED_NAME = /^([a-z][\w-]*)-[a-z]+-\d{5}$/;
 const BY_PROVIDER = /^([\w-]+)@addons\.heroku\.com$/;
 const TOKENS = new RegExp(
   [
     '`(?<code>[^`]+)`',
-    '(?:\\b(?:[Tt]he )?(?:[Aa]dd-on|[Dd]atabase) )?(?<quote>"?)(?<![\\w/.:=-])(?<addon>@ref:[\\w-]+|kith-(?:postgresql|redis)-[a-z]+-\\d{5})(?![\\w/-])\\k<quote>(?: of (?<mark>"?)(?<owner>[a-z][\\w~-]*)\\k<mark>)?(?: \\(kith-(?:postgresql|redis)\\))?',
+    `(?:\\b(?:[Tt]he )?(?:[Aa]dd-on|[Dd]atabase) )?(?<quote>"?)(?<![\\w/.:=-])(?<addon>@ref:[\\w-]+|${PROVIDERS}-[a-z]+-\\d{5})(?![\\w/-])\\k<quote>(?: of (?<mark>"?)(?<owner>[a-z][\\w~-]*)\\k<mark>)?(?: \\(${PROVIDERS}\\))?`,
     '(?<user>[\\w-]+@addons\\.heroku\\.com)',
     '(?:\\b(?<lead>[Aa]t|on|since) )?(?<=^|[ (])(?<time>\\d{4}-\\d\\d-\\d\\dT[\\d:.]+Z)',
     '"[^"]*"',
@@ -37,7 +38,7 @@ const RELEASES: readonly (readonly [RegExp, string])[] = [
   [/(^|: )Detach [^()]+ \((@ref:[\w-]+)\)(?=$| \()/, '$1Detach $2'],
   [/(^|: )(@ref:[\w-]+) completed provisioning, setting ([^()]+)\.(?=$| \()/, '$1Set $3 for $2'],
   [/(^|: )(@ref:[\w-]+) completed provisioning\.(?=$| \()/, '$1Set up $2'],
-  [/(^|: )Update ([\w, ]+) by kith-(?:postgresql|redis)(?=$| \()/, '$1Update the address of $2'],
+  [new RegExp(`(^|: )Update ([\\w, ]+) by ${PROVIDERS}(?=$| \\()`), '$1Update the address of $2'],
 ];
 
 let addons: readonly KnownAddon[] = [];
@@ -57,11 +58,20 @@ export function plainAddon(name: string, owner?: string): string {
   if (noun === undefined) return name;
   if (app === undefined) return `the ${noun}`;
   const hasTwin = addons.some(
-    (each) => each !== known && each.app.name === app && each.addon_service.name === service,
+    (each) =>
+      each !== known &&
+      each.app.name === app &&
+      (NOUNS.get(each.addon_service.name) ?? each.addon_service.name) === noun,
   );
   if (!hasTwin) return `${app}'s ${noun}`;
   if (known === undefined) return `${app}'s former ${noun}`;
   return `${app}'s ${noun} (${known.config_vars[0] ?? name.slice(service.length + 1)})`;
+}
+
+/** Null for an outside provider, and for a destroyed add-on whose name a person chose. */
+export function engineOfAddon(name: string): ServerKind | null {
+  const known = addons.find((each) => each.name === name);
+  return serverKind(known?.addon_service.name ?? GENERATED_NAME.exec(name)?.[1] ?? null);
 }
 
 /** `PostgreSQL server` for the app that runs it. Other apps keep their names. */

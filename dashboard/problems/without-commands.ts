@@ -94,7 +94,7 @@ const PAGES: readonly (readonly [string, string, string])[] = [
   ['backups:(run|schedule|unschedule)', '@/data', 'Data › Backup schedules'],
   ['backups(:run|:schedule|:unschedule)?', 'data/backups', 'Data › Backups'],
   ['pg:outliers', '@/data', 'the Storage page'],
-  ['(pg|redis):(info|follow)', 'data/servers', 'Data › Database servers'],
+  ['(pg|redis|mysql):(info|follow)', 'data/servers', 'Data › Database servers'],
   ['(pg|redis):switch(?!.* --peer)', 'data/servers', 'Data › Promote'],
   ['peers(:info)?|upgrade(:status)?', 'hosts', 'the Hosts page'],
   ['peers:remove(?!.* --stolen)', 'hosts', 'Hosts › Remove'],

@@ -2,9 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { zstdDecompressSync } from 'node:zlib';
+import { gzipSync, zstdDecompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import type { AuthorizationResource } from '../../src/api/people/authorization.ts';
+import type { CopyResource } from '../../src/api/data/copy.ts';
 import type { DownloadResource } from '../../src/api/data/download.ts';
 import { answers } from '../cluster/apps.ts';
 import { useCluster, WAIT_MS } from '../cluster/cluster.ts';
@@ -34,14 +35,15 @@ async function store(text: string): Promise<void> {
   });
 }
 
-/** @returns the text of the archive */
+/** @returns the text of the archive, or of a file of SQL */
 async function download(title: string): Promise<string> {
   const [file] = await Promise.all([ui.page.waitForEvent('download'), ui.act(title, {}, 'Download')]);
   await ui.sees('The whole file was sent', 'dialog');
   await close();
   // A link of the agent, not a blob in memory. It works once.
   expect((await fetch(file.url())).status).toBe(404);
-  return zstdDecompressSync(readFileSync(await file.path())).toString();
+  const bytes = readFileSync(await file.path());
+  return (file.suggestedFilename().endsWith('.sql') ? bytes : zstdDecompressSync(bytes)).toString();
 }
 
 test('creates a volume, backs it up, and downloads and restores the backup', async () => {
@@ -186,3 +188,66 @@ test('asks about the tables that a dump lacks, and undoes its load', { tags: ['p
   await ui.submit('Restore');
   expect(await tables()).toEqual(['public.dogs']);
 });
+
+test(
+  'takes a MySQL database through a dump, a backup and the trash',
+  { tags: ['mariadb'], timeout: 10 * WAIT_MS },
+  async () => {
+    await ui.send('POST', '/apps', { name: 'press' });
+    await ui.go('apps/press/data');
+    await ui.act('Add a database', { Kind: 'MySQL' }, 'Add');
+    await ui.sees(/press's database.*DATABASE_URL/, '.store');
+    await ui.sees('MySQL server', '.store');
+    const [{ name }] = await ui.send<[{ name: string }]>('GET', '/apps/press/addons');
+    const confirm = (): Promise<void> =>
+      ui.page
+        .locator('dialog[open]')
+        .getByLabel(/to confirm/)
+        .fill('press');
+    async function load(sql: string): Promise<void> {
+      const file = { name: 'site.sql.gz', mimeType: 'application/gzip', buffer: gzipSync(sql) };
+      await ui.page.getByLabel('Dump', { exact: true }).setInputFiles(file);
+      await confirm();
+      await ui.submit('Load');
+    }
+    await ui.button("Load a dump into press's database").click();
+    await expect(load('CREATE TABLE posts (title text);\nNOT SQL;\n')).rejects.toThrow(/line 2/i);
+    await load("CREATE TABLE posts (title text);\nINSERT INTO posts VALUES ('Plums');\n");
+    await close();
+    expect(await download("Download press's database")).toContain('Plums');
+    expect(await ui.page.getByRole('button', { name: /follower|Roll back/i }).count()).toBe(0);
+
+    const url = async () =>
+      (await ui.send<{ DATABASE_URL: string }>('GET', '/apps/press/config-vars')).DATABASE_URL;
+    const before = await url();
+    await ui.act("Change the password of press's database", {}, 'Change');
+    expect(await url()).not.toBe(before);
+
+    await actOnCard("Schedule backups of press's database", { Host: 'birch' }, 'Schedule');
+    await close();
+    const backups = async () =>
+      (await ui.send<CopyResource[]>('GET', '/kith/copies')).filter((each) => each.subject_name === name);
+    await expect.poll(backups, SOON).toMatchObject([{ status: 'succeeded' }]);
+    const id = (await backups())[0]?.id;
+    expect(await download(`Download backup ${id}`)).toContain('Plums');
+    await ui.ash.kith(['mysql:cli', '-a', 'press'], { input: 'DELETE FROM posts' });
+    await ui.act(`Restore backup ${id}`, { 'Type press to confirm': 'press' }, 'Restore');
+    await close();
+    await ui.audit('app-mysql');
+    await ui.page.screenshot({ path: '/tmp/leave-app.png', fullPage: true });
+    await ui.go('data');
+    await ui.sees(/press's database.*(Yes|No).*(Yes|No).*(Yes|No)/, '.inventory tr');
+    await ui.page.screenshot({ path: '/tmp/leave-data.png', fullPage: true });
+    expect(await findMachineWords(ui, ['press'])).toEqual([]);
+
+    await ui.go('apps/press/data');
+    await ui.act("Destroy press's database", { 'Type press to confirm': 'press' }, 'Destroy');
+    await expect.poll(backups, SOON).toContainEqual(expect.objectContaining({ kind: 'trash' }));
+    const trashed = (await backups()).find(({ kind }) => kind === 'trash');
+    await ui.act(`Restore backup ${trashed?.id}`, {}, 'Restore');
+    await close();
+    expect(await ui.ash.kith(['mysql:cli', '-a', 'press'], { input: 'SELECT * FROM posts' })).toContain(
+      'Plums',
+    );
+  },
+);
