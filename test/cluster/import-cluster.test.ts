@@ -12,6 +12,7 @@ import type { ImportReport } from '../../cli/lib/deploys/import/import-apps.ts';
 import { PlatformApi } from '../../cli/lib/deploys/import/platform/platform-api.ts';
 import { must } from '../../scripts/lib/kith.ts';
 import { IMPORT_FENCE_HEADER } from '../../src/api/import-fence.ts';
+import { mysqlVars } from '../../src/lib/databases/mysql-vars.ts';
 import type { Ran } from '../cli/run-kith.ts';
 import { PeerCli } from '../deploys/import/peer-cli.ts';
 import { answers, formationMet, writeApp } from './apps.ts';
@@ -266,3 +267,23 @@ test('rejects a damaged slug transfer', async () => {
       'Cannot accept the slug',
     );
 });
+
+test(
+  'brings a MySQL add-on with its data, and gives the app its new vars',
+  { tags: ['mariadb'] },
+  async () => {
+    here.env = { KITH_FROM_TOKEN: from.token };
+    await there.run('apps:create press --no-remote');
+    await there.run('addons:create kith-mysql:basic --wait -a press');
+    const sql = (peer: Peer, input: string): Promise<string> =>
+      peer.kith(['mysql:cli', '-a', 'press'], { input });
+    await sql(from, "CREATE TABLE posts (title text); INSERT INTO posts VALUES ('Plums 🍑')");
+    expect(await here.run(`import press --from ${from.api} --with-data`)).not.toMatch(/DB_|left out/);
+    await sql(from, "INSERT INTO posts VALUES ('Pears')");
+    await here.run(`import press --from ${from.api} --cutover --confirm press`);
+    expect(await sql(to, 'SELECT title FROM posts')).toMatch(/Plums 🍑.*Pears/s);
+    expect(await to.call('/apps/press/addons')).toMatchObject([{ plan: { name: 'kith-mysql:basic' } }]);
+    const config = await to.call<Record<string, string>>('/apps/press/config-vars');
+    expect(config).toMatchObject(mysqlVars(new URL(config['DATABASE_URL'] ?? '')));
+  },
+);

@@ -1,12 +1,14 @@
 // @module-tag busybox
 // @module-tag postgresql
 // @module-tag redis
+import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { PostgresProcess, query } from '../data/addons/postgres-process.ts';
 import { RedisProcess, send } from '../data/addons/redis-process.ts';
+import { ServiceProcess } from '../data/services/service-process.ts';
 import { answer, PLAIN_APP, report, standInEnv } from '../deploys/dokku/stand-in.ts';
 import { ODD_VALUES } from '../deploys/export/odd-values.ts';
 import { answers, formationMet } from './apps.ts';
@@ -143,3 +145,41 @@ test('an app with http-auth stays locked until its owner decides', { timeout: TE
   await ash.kith(run, options);
   await answers(ash, 'wiki', /secret/);
 });
+
+test(
+  'a linked MariaDB becomes an add-on with its data',
+  { timeout: TEST_MS, tags: ['mariadb'] },
+  async () => {
+    await using old = await ServiceProcess.make('mysql');
+    old.password = '0123456789abcdef';
+    old.start();
+    await old.opened();
+    const dsn = `mysql://mariadb:${old.password}@dokku-mariadb-maria:3306/db`;
+    await answer(join(root, 'maria'), {
+      'client.cnf': `[client]\nhost=127.0.0.1\nport=${old.port}\nuser=kith\npassword=${old.password}\n`,
+      'mariadb:info': report({ Dsn: dsn, Links: 'press' }),
+    });
+    const input = `SET NAMES utf8mb4; CREATE DATABASE db; USE db; CREATE TABLE \`odd \`\` näme\` AS SELECT 'Plums 🍑' AS title;
+    CREATE TABLE n (id int); CREATE PROCEDURE tidy() DO 1;`;
+    execFileSync('mariadb', [`--defaults-file=${join(root, 'maria/client.cnf')}`], { input });
+    const laravel = { DB_CONNECTION: 'mariadb', DB_HOST: 'dokku-mariadb-maria', DB_PASSWORD: old.password };
+    await answer(join(root, 'press'), {
+      ...PLAIN_APP,
+      'mariadb:app-links': 'maria\n',
+      'config:export': JSON.stringify({ DATABASE_URL: dsn, ...laravel }),
+    });
+    await Repo.create(join(root, 'press/repo'), { Procfile: 'web: busybox httpd -f -p $PORT\n' });
+
+    const words = ['import', '--from', 'dokku', 'root@old.invalid', 'press', '--with-data'];
+    const { stdout, stderr, status } = await ash.tryKith(words, { env: standInEnv(root), withinMs: TEST_MS });
+    expect(status, stderr).toBe(0);
+    expect(stdout + stderr).toMatch(/events:\W+tidy.*counts match \(rows: 1, tables: 2\)/s);
+    expect(stdout + stderr).not.toMatch(/only\W+on\W+Dokku|left\W+out/);
+    const config = await ash.call<Record<string, string>>('/apps/press/config-vars');
+    const { hostname, password } = new URL(config['DATABASE_URL'] ?? '');
+    expect(config).toMatchObject({ DB_CONNECTION: 'mariadb', DB_HOST: hostname, DB_PASSWORD: password });
+    expect(await ash.kith(['mysql:cli', '-a', 'press'], { input: 'SELECT * FROM `odd `` näme`' })).toContain(
+      'Plums 🍑',
+    );
+  },
+);

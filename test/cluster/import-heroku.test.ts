@@ -23,6 +23,7 @@ const [shop, admin] = [heroku.add('shop'), heroku.add('admin')];
 const servers = new AsyncDisposableStack();
 const old = { database: '', redis: '' };
 const providers = { postgresql: '', redis: '' };
+const JAWSDB_URL = 'mysql://shop:secret@jaws.invalid:3306/shop';
 const IMPORT = 'import shop --from heroku';
 const CUTOVER = 'import admin shop --from heroku --cutover --confirm all';
 const MANY = Array.from({ length: 450 }, (_, at) => String(at));
@@ -41,6 +42,7 @@ beforeAll(async () => {
   admin.attach(database, 'SHOP', old.database);
   shop.addon('heroku-postgresql:standard-0', 'STATS', await herokuDatabase(postgres, 'stats'));
   shop.addon('heroku-redis:mini', 'REDIS', redis.tls);
+  shop.addon('jawsdb:kitefin', 'JAWSDB', JAWSDB_URL);
   shop.addon('acme-mail:free', 'MAIL', 'smtp://mail.invalid');
   await Promise.all([fillDatabases(), describeShop()]);
 });
@@ -128,7 +130,8 @@ test('plans without changing anything, and finds obstacles first', async () => {
   const plan = await kith.run(`${IMPORT} --with-data --dry-run`);
   for (const line of ['(acme-mail:free) has no equivalent', 'spaces-dns', 'web=1:Standard-2X worker=0'])
     expect(plan).toContain(line);
-  expect(plan).not.toContain('live-key');
+  expect(plan).toMatch(/uses the real one.*addons:create kith-mysql --as JAWSDB/);
+  expect(plan).not.toMatch(/Create kith-mysql|live-key/);
   expect(await ash.call('/apps')).toEqual([]);
 });
 
@@ -157,7 +160,12 @@ test('continues after a failure, and runs only the web dynos of the released com
 test('copies extensions, sequences and all Redis types', async () => {
   const config = await kith.json<Record<string, string>>('config -a shop');
   const { DATABASE_URL: database = '', REDIS_URL: redis = '' } = config;
-  expect(config).toMatchObject({ POOL_URL: database, QUEUE: redis, MAIL_URL: 'smtp://mail.invalid' });
+  expect(config).toMatchObject({
+    POOL_URL: database,
+    QUEUE: redis,
+    JAWSDB_URL,
+    MAIL_URL: 'smtp://mail.invalid',
+  });
   expect(JSON.stringify(config)).not.toContain('p0123456789');
   expect(await query(database, `SELECT nextval('"Users_id_seq"') FROM "Users" WHERE name = 'zOë'`)).toEqual([
     { nextval: '3' },

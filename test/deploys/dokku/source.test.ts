@@ -45,7 +45,7 @@ test.each([
     'storage:list': '/var/run/docker.sock:/var/run/docker.sock\n/srv/a.conf:/app/a.conf:ro\n',
     'container/a.conf': '',
     'docker-options:report': report({
-      'Docker options deploy': '--link dokku.mysql.db:dokku-mysql-db --restart=on-failure:10 -e A=secret',
+      'Docker options deploy': '--link dokku.mongo.db:dokku-mongo-db --restart=on-failure:10 -e A=secret',
     }),
   });
   const app = await source.readApp('blog');
@@ -55,7 +55,7 @@ test.each([
     formation: [{ type: 'web', quantity: 1, size: 'Standard-2X' }],
     volumes: [],
   });
-  expect(app.unmatched.join('\n')).toMatch(/9000.*mysql service db.*option -e is.*docker\.sock.*a\.conf/s);
+  expect(app.unmatched.join('\n')).toMatch(/9000.*mongo service db.*option -e is.*docker\.sock.*a\.conf/s);
 });
 
 test('packs the files that Dokku builds', async () => {

@@ -1,5 +1,6 @@
 import type { AttachmentResource } from '../../../../src/api/addons/addon.ts';
 import type { ImportResource } from '../../../../src/api/import.ts';
+import { ENGINES, type DatabaseEngine } from '../../../../src/lib/databases/engines.ts';
 import { planForHeroku } from '../../../../src/lib/databases/heroku-names.ts';
 import { untilProvisioned } from '../../data/addons.ts';
 import { poll } from '../../api/poll.ts';
@@ -13,6 +14,11 @@ import { orAbsent } from '../../api/or-absent.ts';
 export type Database = SourceAddon & { readonly data: SourceData };
 
 const ATTACH_MS = 5 * 60_000;
+const LARGEST_PLANS: Readonly<Record<DatabaseEngine, string>> = {
+  postgresql: 'unlimited',
+  redis: 'mini',
+  mysql: 'unlimited',
+};
 
 export function databasesOf({ addons }: SourceApp): readonly Database[] {
   return addons.filter((addon): addon is Database => addon.data !== null);
@@ -25,8 +31,8 @@ export function ownDatabases(app: SourceApp): readonly Database[] {
 /** Chooses a plan with at least as many connections. */
 export function planHere({ plan, data }: Database): string {
   if (plan.startsWith('kith-')) return plan;
-  if (data.kind === 'redis') return 'kith-redis:mini';
-  return `kith-postgresql:${planForHeroku('kith-postgresql', plan.split(':')[1] ?? '') ?? 'unlimited'}`;
+  const { provider } = ENGINES[data.kind];
+  return `${provider}:${planForHeroku(provider, plan.split(':')[1] ?? '') ?? LARGEST_PLANS[data.kind]}`;
 }
 
 export function addonSteps(move: Move): readonly Step[] {

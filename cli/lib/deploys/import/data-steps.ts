@@ -80,7 +80,12 @@ async function copyDatabase(
   await prepareOverwrite(move, id);
   const answer = await api.upload(`${path}/data`, dump, DUMP_MS).catch((cause: unknown) => {
     if (!(cause instanceof ApiError) || cause.id !== 'precondition_failed') throw cause;
-    const empty = `kith pg:psql ${move.state.addons[id]} -c 'DROP OWNED BY CURRENT_USER CASCADE' -a ${move.state.name}`;
+    const [here, app] = [move.state.addons[id], move.state.name];
+    // The next run creates a destroyed add-on again.
+    const empty =
+      data.kind === 'postgresql'
+        ? `kith pg:psql ${here} -c 'DROP OWNED BY CURRENT_USER CASCADE' -a ${app}`
+        : `kith addons:destroy ${here} -a ${app}`;
     throw new CliError(cause.message, {
       hint: `To go on without that data, run \`${empty}\` and try again`,
       cause,

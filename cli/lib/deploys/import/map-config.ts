@@ -1,3 +1,5 @@
+import { ENGINES } from '../../../../src/lib/databases/engines.ts';
+import { mysqlVars, partNames } from '../../../../src/lib/databases/mysql-vars.ts';
 import { REDIS_TLS_VAR } from '../../../../src/lib/databases/redis/tls.ts';
 import { aliasOf, type Alias, type DatabaseUrl as Database } from '../../data/databases/url-alias.ts';
 import type { SourceApp } from './source.ts';
@@ -23,6 +25,7 @@ export function mapConfig({ config, addons }: Pick<SourceApp, 'config' | 'addons
     const url = URL.parse(config[key] ?? '');
     return url === null ? [] : [{ key, url }];
   });
+  const parts = partsOfAddons({ config, addons });
   const vars = new Map<string, WantedVar>();
   const warnings: string[] = [];
   // Heroku's certificates cannot be verified either. The clients of other providers may insist on that.
@@ -32,7 +35,7 @@ export function mapConfig({ config, addons }: Pick<SourceApp, 'config' | 'addons
   if (onHeroku.length > 0 && onHeroku.every((name) => config[`${name}_URL`]?.startsWith('rediss:')))
     vars.set(REDIS_TLS_VAR, 'true');
   for (const [key, value] of Object.entries(config)) {
-    if (attached.includes(key) || METADATA.test(key)) continue;
+    if (attached.includes(key) || parts.includes(key) || METADATA.test(key)) continue;
     const alias = aliasOf(value, databases);
     const fault = faultOf(key, alias === null ? value : '', databases);
     if (fault !== null) warnings.push(`${key} is left out: ${fault}`);
@@ -41,6 +44,21 @@ export function mapConfig({ config, addons }: Pick<SourceApp, 'config' | 'addons
     if (value.includes('.herokuapp.com')) warnings.push(`${key} mentions herokuapp.com, which does not move`);
   }
   return { vars, warnings };
+}
+
+/** Vars such as `DB_HOST` and `DB_PASSWORD` that describe a copied database, and that its add-on sets here. */
+export function partsOfAddons({ config, addons }: Pick<SourceApp, 'config' | 'addons'>): readonly string[] {
+  return addons.flatMap(({ data, attachments }) =>
+    attachments.flatMap((name) => {
+      const url = URL.parse(config[`${name}_URL`] ?? '');
+      if (data === null || url === null) return [];
+      return partNames(ENGINES[data.kind].provider, name).filter((key) => {
+        const host = config[key.replace(/[A-Z]+$/, 'HOST')]?.replace(/:\d+$/, '');
+        // Laravel's name for the driver is the app's choice.
+        return host === url.hostname && (key !== 'DB_CONNECTION' || config[key] === mysqlVars(url)[key]);
+      });
+    }),
+  );
 }
 
 function faultOf(key: string, value: string, databases: readonly Database[]): string | null {

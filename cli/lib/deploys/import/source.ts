@@ -1,6 +1,7 @@
 import type { Counts } from '../../../../src/data/databases/data-counts.ts';
 import type { KithFields } from '../../../../src/deploys/setups/kith-fields.ts';
 import type { Secrets } from '../../../../src/deploys/setups/setup-types.ts';
+import type { DatabaseEngine } from '../../../../src/lib/databases/engines.ts';
 import type { ImportedRelease } from '../../../../src/ledger/imports/import-types.ts';
 
 /**
@@ -127,15 +128,15 @@ export type SourceAddon = {
   readonly sharedWith: readonly string[];
   /** Its names on this app: `DATABASE` sets `DATABASE_URL`. */
   readonly attachments: readonly string[];
-  /** Null if Kith has no such service. Its config vars are then kept. */
+  /** Null if its data cannot be copied. Its config vars are then kept, and no add-on takes its place. */
   readonly data: SourceData | null;
 };
 
 export type { Counts };
 
 export type SourceData = {
-  readonly kind: 'postgresql' | 'redis';
-  /** A custom archive or a script (`postgres-script.ts`), or the format of `src/data/databases/redis-dump.ts`. */
+  readonly kind: DatabaseEngine;
+  /** A custom archive or a script (`postgres-script.ts`), MySQL's SQL, or the format of `src/data/databases/redis-dump.ts`. */
   readonly open: OpenBytes;
   /** Called after the dump has been read. */
   count(): Promise<Counts>;

@@ -1,8 +1,11 @@
 import { FEATURES } from '../../../../src/api/feature.ts';
 import { parseSize } from '../../../../src/dyno-sizes.ts';
+import { serverKind } from '../../../../src/lib/databases/engines.ts';
+import { serviceForHeroku } from '../../../../src/lib/databases/heroku-names.ts';
 import { ownDatabases } from './addon-steps.ts';
 import { mapConfig } from './map-config.ts';
 import type { Move } from './move.ts';
+import type { SourceAddon } from './source.ts';
 import { limitWarning } from './access-limits.ts';
 
 /** Kith does these without being asked. */
@@ -20,13 +23,7 @@ export function warningsOf(move: Move): readonly string[] {
   return [
     ...(app.limits ?? []).map((limit) => limitWarning(limit, state.name)),
     ...app.unmatched,
-    ...app.addons
-      .filter(({ data }) => data === null)
-      .map(({ name, plan }) =>
-        /scheduler|^crontogo/.test(plan)
-          ? `The jobs of ${name} cannot be read. Add them with \`kith schedule:add SCHEDULE COMMAND -a APP\`, and remove them at the source before the cutover`
-          : `The add-on ${name} (${plan}) has no equivalent. Its config vars are kept, and work until you destroy it or its app`,
-      ),
+    ...app.addons.filter(({ data }) => data === null).map((addon) => stayingAddon(addon, state.name)),
     ...app.features
       .filter((feature) => !BUILT_IN.includes(feature) && !FEATURES.some(({ name }) => name === feature))
       .map((feature) => `The feature ${feature} has no equivalent`),
@@ -39,6 +36,16 @@ export function warningsOf(move: Move): readonly string[] {
     ...mapConfig(app).warnings,
     ...situation(move),
   ];
+}
+
+function stayingAddon({ name, plan, attachments: [attachment] }: SourceAddon, app: string): string {
+  if (/scheduler|^crontogo/.test(plan))
+    return `The jobs of ${name} cannot be read. Add them with \`kith schedule:add SCHEDULE COMMAND -a APP\`, and remove them at the source before the cutover`;
+  const kind = serverKind(serviceForHeroku(plan.replace(/:.*/, '')));
+  if (kind === null)
+    return `The add-on ${name} (${plan}) has no equivalent. Its config vars are kept, and work until you destroy it or its app`;
+  const create = `kith addons:create ${kind.provider}${attachment === undefined ? '' : ` --as ${attachment}`} --wait -a ${app}`;
+  return `The database ${name} (${plan}) is not copied, so the app here uses the real one, even in a preview. Move it before you destroy it or its app: stop the app, save a dump, and run \`${create}\` and \`kith ${kind.topic}:backups:restore FILE -a ${app}\``;
 }
 
 /** The cutover would notice this only after it has stopped the old app. */

@@ -24,6 +24,11 @@ const BARE_OUTPUT =
   '\\set QUIET on\n\\set ON_ERROR_STOP on\n\\pset format unaligned\n\\pset tuples_only on\n';
 const COUNT_SQL = `SELECT format('SELECT json_build_array(%L::text, count(*)) FROM ONLY %s', name, name) FROM (${TABLES_SQL}) t \\gexec\n`;
 const DATABASES_SQL = "SELECT datname FROM pg_database WHERE NOT datistemplate AND datname <> 'postgres';\n";
+/** MySQL's client prints a header above each result, and escapes tabs and line breaks. Hex survives that. */
+const MYSQL_TABLES_SQL =
+  "SELECT HEX(table_name) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED');\n";
+const MYSQL_PROGRAMS_SQL = `SELECT routine_name FROM information_schema.routines WHERE routine_schema = DATABASE()
+UNION ALL SELECT event_name FROM information_schema.events WHERE event_schema = DATABASE();\n`;
 const DUMP_MAGIC = Buffer.from('PGDMP');
 
 export function postgresData(host: DokkuHost, { service, database, isMain, inUse }: Located): SourceData {
@@ -48,6 +53,31 @@ export function postgresData(host: DokkuHost, { service, database, isMain, inUse
         .filter((other) => !inUse.includes(other))
         .map((other) => `The database "${other}" is not copied, because no config var has its URL`),
     ],
+  };
+}
+
+/** The plugins `mysql` and `mariadb` export only the database that they created. */
+export function mysqlData(host: DokkuHost, plugin: string, { service, isMain }: Located): SourceData | null {
+  if (!isMain) return null;
+  const lines = async (sql: string): Promise<readonly string[]> =>
+    parseList(await text(host.start(`${plugin}:connect`, service).send(`SET NAMES utf8mb4;\n${sql}`)));
+  return {
+    kind: 'mysql',
+    open: () => Promise.resolve(host.start(`${plugin}:export`, service).send('')),
+    async count(): Promise<Counts> {
+      const tables = (await lines(MYSQL_TABLES_SQL))
+        .slice(1)
+        .map((hex) => Buffer.from(hex, 'hex').toString());
+      const queries = tables.map((name) => `SELECT COUNT(*) AS n FROM \`${name.replaceAll('`', '``')}\`;\n`);
+      const counts = (await lines(queries.join(''))).filter((line) => line !== 'n');
+      return Object.fromEntries(tables.map((name, index) => [name, Number(counts[index])]));
+    },
+    async check() {
+      const names = (await lines(MYSQL_PROGRAMS_SQL)).slice(1);
+      return names.length === 0
+        ? []
+        : [`Dokku's export leaves out these routines and events: ${names.join(', ')}`];
+    },
   };
 }
 

@@ -1,8 +1,9 @@
+import { partsOfAddons } from '../map-config.ts';
 import type { SourceAddon, SourceApp, SourceData } from '../source.ts';
 import type { DokkuHost } from './host.ts';
 import { parseList, parseReport, wordsOf } from './output.ts';
 import { RemoteError } from './remote-program.ts';
-import { postgresData, redisData, type Located } from './service-data.ts';
+import { mysqlData, postgresData, redisData, type Located } from './service-data.ts';
 
 type Config = SourceApp['config'];
 type Service = { readonly plugin: Plugin; readonly name: string; readonly dsn: URL };
@@ -12,7 +13,8 @@ type Reference = { readonly key: string; readonly url: URL; readonly database: s
 type Plugin = {
   readonly name: string;
   readonly databaseOf: (url: URL) => string;
-  readonly dataOf: (host: DokkuHost, located: Located) => SourceData;
+  /** Null if the plugin cannot dump that database. */
+  readonly dataOf: (host: DokkuHost, located: Located) => SourceData | null;
 };
 
 export type Services = {
@@ -30,12 +32,17 @@ const PLUGINS: readonly Plugin[] = [
     databaseOf: (url) => String(Number(url.searchParams.get('db') ?? url.pathname.slice(1))),
     dataOf: redisData,
   },
+  ...['mysql', 'mariadb'].map((name): Plugin => ({
+    name,
+    databaseOf: (url) => url.pathname.slice(1),
+    dataOf: (host, located) => mysqlData(host, name, located),
+  })),
 ];
 /** Safe as an argument of `pg_dump` and in a command of `psql`. */
 const DATABASE_NAME = /^(?!NaN$)\w[\w.-]*$/;
 
 /**
- * The databases that an app uses in its linked PostgreSQL and Redis services. Each becomes an add-on, because apps often
+ * The databases that an app uses in its linked services. Each becomes an add-on, because apps often
  * keep a queue in a second database of a service, or share a service without sharing data.
  */
 export async function readServices(
@@ -57,6 +64,8 @@ export async function readServices(
       const inUse = [...used.values()].flat();
       for (const database of databasesIn(own, service)) {
         const isMain = database === plugin.databaseOf(service.dsn);
+        const data = plugin.dataOf(host, { service: name, database, isMain, inUse });
+        if (data === null) continue;
         const title = isMain ? name : `${name}/${database}`;
         const references = referencesIn(own, service).filter((each) => each.database === database);
         const attached = attachedUrls(service, title, references);
@@ -71,12 +80,12 @@ export async function readServices(
           owner: users[0] ?? app,
           sharedWith: users.filter((other) => other !== app),
           attachments: Object.keys(attached).map((key) => key.slice(0, -'_URL'.length)),
-          data: plugin.dataOf(host, { service: name, database, isMain, inUse }),
+          data,
         });
       }
     }
   }
-  return { addons, config, replaced };
+  return { addons, config, replaced: [...replaced, ...partsOfAddons({ config, addons })] };
 }
 
 async function databasesOfApps(

@@ -2,7 +2,7 @@ import type { SourceApp } from '../source.ts';
 import { dockerOptions, mountOf, parsePorts, webPortOf, type Report } from './output.ts';
 
 /** Options that are imported in another form, or that Kith does not need. */
-const KNOWN_OPTION = /^(?:--restart\b|--link[ =]dokku\.(?:postgres|redis)\.)/;
+const KNOWN_OPTION = /^(?:--restart\b|--link[ =]dokku\.(?:postgres|redis|mysql|mariadb)\.)/;
 /** The name under which a linked service resolves, in a URL or alone. */
 const SERVICE_HOST = /(?:^|@|\/\/|host=)(dokku-[a-z]+-[\w-]+)(?:$|[:/ ;])/;
 

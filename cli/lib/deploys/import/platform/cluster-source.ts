@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { serverKind } from '../../../../../src/lib/databases/engines.ts';
 import { INTERNAL_HOST } from '../../../../../src/lib/names/internal-host.ts';
 import { failOnStall } from '../../../api/stall.ts';
 import { DUMP_MS } from '../../../data/databases/databases.ts';
@@ -127,7 +128,7 @@ function inClusterVars(app: SourceApp): readonly string[] {
 }
 
 function dataOf(api: PlatformApi, id: string, service: string): SourceData | null {
-  const kind = (['postgresql', 'redis'] as const).find((each) => service === `kith-${each}`);
+  const kind = serverKind(service)?.engine;
   if (kind === undefined) return null;
   return {
     kind,
