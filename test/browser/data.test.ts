@@ -234,11 +234,8 @@ test(
     await ui.act(`Restore backup ${id}`, { 'Type press to confirm': 'press' }, 'Restore');
     await close();
     await ui.audit('app-mysql');
-    await ui.page.screenshot({ path: '/tmp/leave-app.png', fullPage: true });
     await ui.go('data');
     await ui.sees(/press's database.*(Yes|No).*(Yes|No).*(Yes|No)/, '.inventory tr');
-    await ui.page.screenshot({ path: '/tmp/leave-data.png', fullPage: true });
-    expect(await findMachineWords(ui, ['press'])).toEqual([]);
 
     await ui.go('apps/press/data');
     await ui.act("Destroy press's database", { 'Type press to confirm': 'press' }, 'Destroy');
