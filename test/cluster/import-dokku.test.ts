@@ -177,7 +177,7 @@ test(
     expect(stdout + stderr).not.toMatch(/only\W+on\W+Dokku|left\W+out/);
     const config = await ash.call<Record<string, string>>('/apps/press/config-vars');
     const { hostname, password } = new URL(config['DATABASE_URL'] ?? '');
-    expect(config).toMatchObject({ DB_CONNECTION: 'mariadb', DB_HOST: hostname, DB_PASSWORD: password });
+    expect(config).toMatchObject({ DB_CONNECTION: 'mysql', DB_HOST: hostname, DB_PASSWORD: password });
     expect(await ash.kith(['mysql:cli', '-a', 'press'], { input: 'SELECT * FROM `odd `` näme`' })).toContain(
       'Plums 🍑',
     );

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { mapConfig } from '../../../cli/lib/deploys/import/map-config.ts';
 import { DokkuSource } from '../../../cli/lib/deploys/import/dokku/dokku-source.ts';
 import { deployBranch } from '../../../cli/lib/deploys/import/dokku/deploy-branch.ts';
 import { parseReport } from '../../../cli/lib/deploys/import/dokku/output.ts';
@@ -169,6 +170,20 @@ test('shares only the databases that linked apps have in common, and lists what 
   expect(app.unmatched.join()).toMatch(
     /recorded is aaaaaaaa,scripts\.dokku[^,]*,[^,]*,DB_HOST names.*Suspended.*HTTPS.*www\.example/,
   );
+});
+
+test.each([
+  ['dokku-mysql-db', 'DATABASE'],
+  ['billing.example.com', 'MYSQL_DB'],
+])('with DB_HOST=%s, a MySQL service is attached as %s', async (host, attachment) => {
+  const dsn = 'mysql://mysql:secret@dokku-mysql-db:3306/db';
+  await answer(join(blog, '../db'), { 'mysql:info': report({ Dsn: dsn, Links: 'blog' }) });
+  const config = { DATABASE_URL: dsn, DB_HOST: host, OLD_URL: `${dsn}_old` };
+  await using source = await hostWith({ 'mysql:app-links': 'db', 'config:export': JSON.stringify(config) });
+  const app = await source.readApp('blog');
+  expect(app.addons).toMatchObject([{ name: 'db', attachments: [attachment], data: { kind: 'mysql' } }]);
+  expect(mapConfig(app).vars.has('DB_HOST')).toBe(attachment !== 'DATABASE');
+  expect(app.unmatched.join()).toContain('OLD_URL names the host');
 });
 
 test('serves the folder of a static site that Dokku serves', async () => {

@@ -1,5 +1,5 @@
 import { ENGINES } from '../../../../src/lib/databases/engines.ts';
-import { mysqlVars, partNames } from '../../../../src/lib/databases/mysql-vars.ts';
+import { partNames } from '../../../../src/lib/databases/mysql-vars.ts';
 import { REDIS_TLS_VAR } from '../../../../src/lib/databases/redis/tls.ts';
 import { aliasOf, type Alias, type DatabaseUrl as Database } from '../../data/databases/url-alias.ts';
 import type { SourceApp } from './source.ts';
@@ -25,7 +25,7 @@ export function mapConfig({ config, addons }: Pick<SourceApp, 'config' | 'addons
     const url = URL.parse(config[key] ?? '');
     return url === null ? [] : [{ key, url }];
   });
-  const parts = partsOfAddons({ config, addons });
+  const parts = partsOfAddons(addons);
   const vars = new Map<string, WantedVar>();
   const warnings: string[] = [];
   // Heroku's certificates cannot be verified either. The clients of other providers may insist on that.
@@ -46,18 +46,10 @@ export function mapConfig({ config, addons }: Pick<SourceApp, 'config' | 'addons
   return { vars, warnings };
 }
 
-/** Vars such as `DB_HOST` and `DB_PASSWORD` that describe a copied database, and that its add-on sets here. */
-export function partsOfAddons({ config, addons }: Pick<SourceApp, 'config' | 'addons'>): readonly string[] {
+/** The vars such as `DB_HOST` that the add-ons set here beside their URLs. */
+export function partsOfAddons(addons: SourceApp['addons']): readonly string[] {
   return addons.flatMap(({ data, attachments }) =>
-    attachments.flatMap((name) => {
-      const url = URL.parse(config[`${name}_URL`] ?? '');
-      if (data === null || url === null) return [];
-      return partNames(ENGINES[data.kind].provider, name).filter((key) => {
-        const host = config[key.replace(/[A-Z]+$/, 'HOST')]?.replace(/:\d+$/, '');
-        // Laravel's name for the driver is the app's choice.
-        return host === url.hostname && (key !== 'DB_CONNECTION' || config[key] === mysqlVars(url)[key]);
-      });
-    }),
+    data === null ? [] : attachments.flatMap((name) => partNames(ENGINES[data.kind].provider, name)),
   );
 }
 

@@ -1,3 +1,5 @@
+import { ENGINES } from '../../../../../src/lib/databases/engines.ts';
+import { mysqlVars, partNames } from '../../../../../src/lib/databases/mysql-vars.ts';
 import { partsOfAddons } from '../map-config.ts';
 import type { SourceAddon, SourceApp, SourceData } from '../source.ts';
 import type { DokkuHost } from './host.ts';
@@ -68,7 +70,7 @@ export async function readServices(
         if (data === null) continue;
         const title = isMain ? name : `${name}/${database}`;
         const references = referencesIn(own, service).filter((each) => each.database === database);
-        const attached = attachedUrls(service, title, references);
+        const attached = attachedUrls(service, title, references, (each) => takesOtherVars(data, each, own));
         const users = [...used.keys()].filter((user) => used.get(user)?.includes(database)).toSorted();
         Object.assign(config, attached);
         replaced.push(...references.map(({ key }) => key));
@@ -85,7 +87,7 @@ export async function readServices(
       }
     }
   }
-  return { addons, config, replaced: [...replaced, ...partsOfAddons({ config, addons })] };
+  return { addons, config, replaced: [...replaced, ...partsOfAddons(addons)] };
 }
 
 async function databasesOfApps(
@@ -126,11 +128,24 @@ function referencesIn(config: Config, { plugin, name, dsn }: Service): readonly 
  * The config vars that an attachment can set. Others, such as those with the scheme `postgresql:`, become copies of an
  * attachment's URL, so there must be one.
  */
-function attachedUrls({ plugin, dsn }: Service, title: string, references: readonly Reference[]): Config {
-  const fitting = references.filter(
-    ({ key, url }) => /^[A-Z][A-Z0-9_]*_URL$/.test(key) && url.protocol === dsn.protocol,
-  );
+function attachedUrls(
+  { plugin, dsn }: Service,
+  title: string,
+  references: readonly Reference[],
+  isUnfit: (reference: Reference) => boolean,
+): Config {
+  const fitting = references
+    .filter((each) => !isUnfit(each))
+    .filter(({ key, url }) => /^[A-Z][A-Z0-9_]*_URL$/.test(key) && url.protocol === dsn.protocol);
   if (fitting.length > 0) return Object.fromEntries(fitting.map(({ key, url }) => [key, url.href]));
   const key = `${plugin.name}_${title}_URL`.toUpperCase().replaceAll(/\W/g, '_');
   return { [key]: (references[0]?.url ?? dsn).href.replace(/^[^:]+:/, dsn.protocol) };
+}
+
+/** Whether that attachment would replace vars such as `DB_HOST` that describe another database. */
+function takesOtherVars({ kind }: SourceData, { key, url }: Reference, config: Config): boolean {
+  return partNames(ENGINES[kind].provider, key.replace(/_URL$/, '')).some((part) => {
+    const host = config[part.replace(/[A-Z]+$/, 'HOST')]?.replace(/:\d+$/, '');
+    return part in config && host !== url.hostname && config[part] !== mysqlVars(url)[part];
+  });
 }
