@@ -117,7 +117,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'browser/{data,files,protection,restore-cluster}',
     'cluster/{addons,addons-builtin,backups,copies,failover,live-copies,managed-servers,mixed-services,mysql-server,restic,rollback}',
     'cluster/{bucket-restore,five-years,folder-backups,late-volumes,missing-backups,old-backups,server-setup,stolen-databases,test-restores,volumes}',
-    'docker/{dashboard-recovery,dead-agent,folders,freezer,managed-servers,mysql-server,visible-mounts,volume-links}',
+    'docker/{dashboard-*,dead-agent,folders,freezer,managed-servers,mysql-server,visible-mounts,volume-links}',
     'docker/{everyday,image-servers,restore}',
     'heroku-cli/addons',
     'cluster/mysql-addons',

@@ -6,6 +6,8 @@ import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { extract, pack } from 'tar-stream';
 import { expect, test } from 'vitest';
 import { layoutOf } from '../../../cli/lib/deploys/export/layout.ts';
+import { movedConfig } from '../../../cli/lib/deploys/export/moved-config.ts';
+import { mysqlVars } from '../../../src/lib/databases/mysql-vars.ts';
 import type { Project } from '../../../cli/lib/deploys/export/project.ts';
 import type { ExportedApp } from '../../../cli/lib/deploys/export/read-app.ts';
 import { downloadCode } from '../../../cli/lib/deploys/export/download-code.ts';
@@ -126,6 +128,42 @@ test("names several apps' services as their group does, and gives each its own w
     { port: 8082, variable: 'WEB_ADDRESS' },
     { port: 8084, variable: 'WEB_ADDRESS_SHOP_PROXY' },
   ]);
+});
+
+test("config vars get the export's addresses, and keep a custom domain", () => {
+  const url = new URL('mysql://kith_1_a:secret@kith.internal:5200/kith_1');
+  const config = {
+    DATABASE_URL: url.href,
+    ...mysqlVars(url),
+    EXTRA: "define('WP_HOME', 'http://blog.local:81/$path');",
+    LINKS: 'https://blog.example.net https://www.example.com',
+  };
+  const app = {
+    id: '1',
+    name: 'blog',
+    config,
+    ...Object.fromEntries(['ports', 'published', 'formation'].map((key) => [key, []])),
+    rules: {},
+    release: { version: 1, created_at: '', description: '' },
+    domains: [
+      { kind: 'heroku', hostname: 'blog.example.net' },
+      { kind: 'custom', hostname: 'www.example.com' },
+    ],
+    databases: [
+      { addon: { id: 'a', addon_service: { name: 'kith-mysql' } }, vars: Object.keys(config).slice(0, -2) },
+    ],
+  } as unknown as ExportedApp;
+  const project = {
+    members: [{ app, layout: layoutOf(app), processes: [{ type: 'web' }] }],
+    databases: [{ id: 'a', kind: 'mysql', service: 'addon-mysql', password: 'new' }],
+  } as unknown as Project;
+  const now = new URL('mysql://app:new@addon-mysql:3306/app');
+  expect(movedConfig(project, project.members[0])).toMatchObject({
+    DATABASE_URL: now.href,
+    ...mysqlVars(now),
+    EXTRA: "define('WP_HOME', '${WEB_URL:-http://127.0.0.1:8080}/$$path');",
+    LINKS: '${WEB_URL:-http://127.0.0.1:8080} https://www.example.com',
+  });
 });
 
 test('Ctrl-C deletes the unfinished folder', async () => {

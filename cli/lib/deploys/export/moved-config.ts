@@ -69,11 +69,11 @@ export function localUrl({ app, layout }: Member): string {
 /** An app's own name on Kith stays behind. A program that links to it would send its visitors back there. */
 function webOrigins(member: Member): readonly (readonly [string, string])[] {
   if (!member.processes.some(({ type }) => type === 'web')) return [];
-  const names = member.app.domains.filter(({ kind }) => kind !== 'custom').map(({ hostname }) => hostname);
-  return [...names, `${member.app.name}.localhost`].map((name) => [
-    name,
-    `\${${urlVariable(member)}:-${localUrl(member)}}`,
-  ]);
+  const { name, domains } = member.app;
+  const now = `\${${urlVariable(member)}:-${localUrl(member)}}`;
+  return [...domains.map(({ hostname }) => hostname), `${name}.localhost`, `${name}.local`]
+    .filter((host) => !domains.some(({ kind, hostname }) => kind === 'custom' && hostname === host))
+    .map((host) => [host, now]);
 }
 
 function internalPorts({ members }: Project): ReadonlyMap<string, string> {
