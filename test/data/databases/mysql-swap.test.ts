@@ -75,7 +75,7 @@ test("only an app's main database sets the vars of frameworks", () => {
     service: 'kith-mysql',
     prefix: 'DATABASE',
     config: new Map([['DATABASE_URL', null]]),
-  } as Addon;
+  } as unknown as Addon;
   const names = (asked: string) =>
     varsOf(addon, [{ name: mysqlAttachmentNames(asked)[0] ?? '' }]).map(({ name }) => name);
   const vars = mysqlVars(new URL('mysql://u:p%40@kith.internal:5001/d'));
