@@ -59,8 +59,9 @@ export function openedCopy(
       const databases = (await text(Readable.from(lines()))).split('\n').filter((name) => name !== '');
       return { databases, acceptsLogin: words === 'accepts' && login.password !== null };
     },
-    dump: (database, tables = []) =>
-      run(['dump', database ?? '', ...(engine === 'postgresql' ? tables.flatMap(tableOptions) : [])]),
+    async *dump(database, tables = []) {
+      yield* run(['dump', database ?? '', ...(engine === 'postgresql' ? tables.flatMap(tableOptions) : [])]);
+    },
   };
 }
 

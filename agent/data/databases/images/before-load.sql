@@ -4,11 +4,6 @@ SET client_min_messages = error;
 SELECT pg_terminate_backend(pid) FROM pg_stat_activity
   WHERE datname = current_database() AND pid <> pg_backend_pid() AND backend_type = 'client backend';
 
-CREATE TEMP TABLE kith_owner AS SELECT pg_get_userbyid(coalesce(
-  (SELECT relowner FROM pg_class c WHERE oid >= 16384 AND relkind IN ('r', 'p') AND relpersistence <> 't'
-    AND NOT EXISTS (SELECT FROM pg_depend WHERE objid = c.oid AND deptype = 'e') GROUP BY 1 ORDER BY count(*) DESC, 1 LIMIT 1),
-  (SELECT datdba FROM pg_database WHERE datname = current_database()))) AS name;
-
 CREATE TEMP TABLE kith_rights AS
   SELECT 1 AS step, format('ALTER SCHEMA %I OWNER TO %s', nspname, nspowner::regrole) AS command
     FROM pg_namespace WHERE nspname !~ '^pg_|^information_schema$'

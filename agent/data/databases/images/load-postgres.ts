@@ -7,12 +7,18 @@ import { PlatformError } from '../../../../src/errors.ts';
 import { joined, peek } from '../../../../src/lib/collections/peek.ts';
 import type { DatabaseLoad } from './load-types.ts';
 
+const OWNER = readScript(import.meta.dirname, 'table-owner.sql');
 const BEFORE = readScript(import.meta.dirname, 'before-load.sql');
 const AFTER = readScript(import.meta.dirname, 'after-load.sql');
 /** Fails every COMMIT until `END` has run, so that a dump cannot commit a part of itself. */
 const BEGIN = `BEGIN; CREATE TEMP TABLE kith_guard (n int UNIQUE DEFERRABLE INITIALLY DEFERRED);
   INSERT INTO kith_guard VALUES (1), (1);`;
 const END = 'DELETE FROM pg_temp.kith_guard; COMMIT;\n';
+/** Hands over the tables that this transaction has created. */
+const TO_OWNER = `SELECT format('ALTER TABLE %s OWNER TO %I', c.oid::regclass, name) FROM pg_class c, pg_temp.kith_owner
+  WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND c.oid > 'pg_temp.kith_owner'::regclass::oid AND c.xmin = kith_owner.xmin \\gexec\n`;
+/** So that no foreign key deletes the rows of other tables. */
+const NO_TRIGGERS = 'SET LOCAL session_replication_role = replica';
 const TABLES = `SELECT nspname || '.' || relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
   WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND c.oid >= 16384
   AND NOT EXISTS (SELECT FROM pg_depend WHERE objid = c.oid AND deptype = 'e')`;
@@ -33,8 +39,7 @@ export async function loadPostgres(load: DatabaseLoad): Promise<readonly string[
   const present = (await dyno.ask('client', database, [`--command=${TABLES}`])).split('\n').slice(0, -1);
   const rowsOf = isWhole || createsTables(load, present) ? null : tables;
   await load.save();
-  // With triggers off, no foreign key deletes the rows of other tables.
-  const first = isWhole ? BEFORE : 'SET LOCAL session_replication_role = replica';
+  const first = isWhole ? OWNER + BEFORE : rowsOf === null ? OWNER : NO_TRIGGERS;
   async function* script(): AsyncGenerator<Uint8Array> {
     const created = new Set<string>();
     yield* fitScript(await plainSql(load), rowsOf, created);
@@ -47,7 +52,7 @@ export async function loadPostgres(load: DatabaseLoad): Promise<readonly string[
           hint: 'Nothing was changed. Add --reset to drop them',
         },
       );
-    yield Buffer.from(`${isWhole ? AFTER : ''}${END}`);
+    yield Buffer.from(`${isWhole ? AFTER : rowsOf === null ? TO_OWNER : ''}${END}`);
   }
   await dyno.feed(
     'client',
