@@ -117,6 +117,7 @@ export const GROUPS: CommandGroups = {
         'apps:describe': "write an app's set-up as app.json",
         'apps:info': 'show an app',
         'apps:open': 'open an app in a browser',
+        'apps:copy': 'copy an app or a project, for example for staging',
         'apps:rename': 'rename an app',
         'apps:transfer': 'transfer an app to another owner',
         'apps:destroy': 'destroy an app',

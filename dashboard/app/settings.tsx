@@ -8,6 +8,7 @@ import { Empty, Section } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Field, textOf } from '../parts/fields.tsx';
 import type { AppProps } from './props.ts';
+import { CopyAppButton } from '../create/copy-button.tsx';
 
 export function Settings({ app }: AppProps): VNode {
   if (!app.may.manage) return <Empty text="Your token cannot rename or destroy this app." />;
@@ -35,6 +36,12 @@ export function Settings({ app }: AppProps): VNode {
           />
         </DialogButton>
       </div>
+      {!app.database_server && (
+        <div class="card row spread">
+          <p>Try changes on a copy{app.project && ' of the whole project'}.</p>
+          <CopyAppButton name={app.project?.name ?? app.name} />
+        </div>
+      )}
       <div class="card row spread">
         <p>Destroy the app and its data.</p>
         <DialogButton

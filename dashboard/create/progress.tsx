@@ -27,7 +27,11 @@ export function InstallPage({ overview, route }: PageProps): VNode {
   return (
     <>
       <Title text="Progress" />
-      <Progress id={route.name} overview={overview} onRetry={() => location.assign('#/new')} />
+      <Progress
+        id={route.name}
+        overview={overview}
+        onRetry={(install) => (install?.action === 'copy' ? history.back() : location.assign('#/new'))}
+      />
     </>
   );
 }

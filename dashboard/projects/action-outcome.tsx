@@ -15,6 +15,7 @@ export const ACTION_TEXTS: Readonly<Record<InstallAction, Texts>> = {
   stop: { noun: 'Stop', running: 'Stopping', done: (name) => `${name} is stopped` },
   update: { noun: 'Update', running: 'Updating' },
   go_back: { noun: 'Rollback', running: 'Rolling back' },
+  copy: { noun: 'Creation', running: 'Copying to' },
   destroy: { noun: 'Removal', running: 'Destroying', done: (name) => `${name} is destroyed` },
 };
 

@@ -20,6 +20,7 @@ import { LastRun, Revisions } from './revisions.tsx';
 import { installName, startAction } from './start-action.ts';
 import { InTrash } from '../trash/destroyed-apps.tsx';
 import { programTitle } from '../icons/programs.ts';
+import { CopyAppButton } from '../create/copy-button.tsx';
 
 type Props = Pick<PageProps, 'overview'> & { readonly project: ProjectResource };
 
@@ -127,6 +128,7 @@ function Overview({ project, overview }: Props): VNode {
       </Section>
       {may.destroy && (
         <div class="row end">
+          <CopyAppButton name={name} />
           <DialogButton title={`Destroy ${name}`} action={{ name: 'Destroy', confirm: name, run: destroy }}>
             <p>This destroys {namesOf(apps)}. You can undo that for a week.</p>
             <p>Until then, Apps lists the project under Trash.</p>

@@ -19,7 +19,7 @@ export type InstallQuestion =
   | { readonly type: 'secrets'; readonly losses: readonly string[] }
   | { readonly type: 'deploy_key'; readonly key: string };
 
-export type InstallAction = ProjectAction | 'update' | 'go_back';
+export type InstallAction = ProjectAction | 'update' | 'go_back' | 'copy';
 
 export type InstallResult = {
   readonly apps: readonly { readonly name: string; readonly url: string | null; readonly up: number }[];

@@ -10,6 +10,7 @@ export const JSON_LINES: readonly string[] = [
   'apps:info',
   'apps',
   'apps:open',
+  'apps:copy json json-copy',
   'builds:create --source {dir} --version v1',
   'ps:wait',
   'ps:copy Procfile --output {work}/Procfile',

@@ -123,5 +123,7 @@ export class Installs {
 
 function actionOf({ source }: InstallBody): InstallAction | undefined {
   if (source.type === 'project') return source.action;
-  return source.type === 'update' || source.type === 'go_back' ? source.type : undefined;
+  return source.type === 'update' || source.type === 'go_back' || source.type === 'copy'
+    ? source.type
+    : undefined;
 }

@@ -41,6 +41,7 @@ async function install(order: InstallOrder): Promise<InstallResult> {
     const { installApp } = await import('./install-app.ts');
     return installApp(remoteContext(order, name), source, update);
   }
+  if (source.type === 'copy') return (await import('./install-copy.ts')).installCopy(order, source);
   if (source.type === 'project') {
     const { changeProject } = await import('./change-project.ts');
     return changeProject(order, source);

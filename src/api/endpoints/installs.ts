@@ -47,6 +47,8 @@ const source = z.discriminatedUnion('type', [
     /** Variables with their exact values. Those that are not named keep theirs. */
     values: z.record(label(200), z.string()).optional(),
   }),
+  /** `from` is an app or a project. The install's name is that of the copy. */
+  z.object({ type: z.literal('copy'), from: label(200), with_data: z.boolean().optional() }),
   z.object({ type: z.literal('folder'), upload, variables }),
   /** For these two, the install's name is that of an app, which stands for its whole project. */
   z.object({ type: z.literal('update'), backup: z.boolean().optional() }),

@@ -78,7 +78,7 @@ export type AppState = {
   readonly buildpacks: Register<readonly string[]>;
   readonly stack: Register<string>;
   readonly hasNamedStack: boolean;
-  readonly isCopied?: true;
+  readonly isCopied: boolean;
   readonly footings: ReadonlyMap<string, Register<Footing>>;
   readonly formation: ReadonlyMap<ProcessType, Register<Omit<FormationEntry, 'type' | 'updatedAt'>>>;
   readonly formationChanges: number;
@@ -146,6 +146,7 @@ export function newApp(id: AppId): AppState {
     layout: [],
     stack: [],
     hasNamedStack: false,
+    isCopied: false,
     footings: new Map(),
     formation: new Map(),
     formationChanges: 0,
@@ -221,7 +222,7 @@ export function toApp(
       [...state.features].flatMap(([feature, writes]) => (writes[0]?.value === true ? [feature] : [])),
     ),
     ...givenField(Object.fromEntries(latest(state.given, ({ value }) => value))),
-    ...(created.body.copyOf && { copy: { of: created.body.copyOf, isFinished: state.isCopied === true } }),
+    ...(created.body.copyOf && { copy: { of: created.body.copyOf, isFinished: state.isCopied } }),
     destroyed,
     ...(fate && { fate }),
     releases: releases.releases,

@@ -139,6 +139,14 @@ describe.each(WAYS)('$kind', { timeout: 120_000 }, ({ client, server, address, t
     await wish();
   }, 120_000);
 
+  test('a client that the shortcut leaves out gets to the router', async () => {
+    const old = await connected();
+    await wish({ except: ['172.30.0.3', '127.0.0.1'] });
+    expect([await connect().next(), await old.ask()]).toEqual(['router', 'server']);
+    await wish({ except: ['172.30.0.99'] });
+    await connected();
+  });
+
   test('a closed shortcut keeps its connections, and leaves new ones to the router', async () => {
     const old = await connected();
     await wish({ isOpen: false });

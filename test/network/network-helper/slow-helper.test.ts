@@ -105,6 +105,16 @@ test('a new dyno waits until the helper has ended the shortcut to a former one',
   expect(order).toEqual(['gave up', 'withdrawn']);
 });
 
+test("a helper that cannot leave out a copy's dyno closes the shortcut, and cuts no connection", async () => {
+  const { keeper, asked } = await keeperWith(async (body) => {
+    if (JSON.stringify(body).includes('except')) throw new HelperError('old-helper', 'Unrecognized key');
+    return null;
+  });
+  keeper.follow({} as RouteTable, [{ ...SHORTCUT, except: ['172.30.0.3'] }]);
+  await keeper.settled;
+  expect(asked.at(-1)).toMatchObject({ shortcuts: [{ ...SHORTCUT, isOpen: false }] });
+});
+
 test("a helper that knows no shortcuts still opens published ports in the host's firewall", async () => {
   const range = { protocol: 'tcp', first: 2222, count: 1 } as const;
   const ranges = { ssh: { ...range, open: ['::'], failures: [], detours: [] } };

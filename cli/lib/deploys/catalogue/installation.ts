@@ -132,7 +132,7 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
     (consent) => planEntrySource(entry, source, { ...settings, ...consent }),
     {
       ...asked,
-      allow: (asked.allow ?? []).filter((kind) => !skipped.includes(kind)),
+      allow: (asked.allow ?? []).filter((kind) => !skipped.some((each) => each === kind)),
       isRequired: true,
       ...(first && { answered: first.plan }),
     },

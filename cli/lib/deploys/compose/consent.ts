@@ -6,8 +6,8 @@ import { readEarlierConsent } from './apply/earlier-consent.ts';
 import { findMissingFolders, type MissingFolder } from './missing-folders.ts';
 import type { PlanOptions } from './plan/plan-project.ts';
 import type { Plan, Wish } from './plan/plan-types.ts';
-
-const KINDS: readonly Wish['kind'][] = ['ports', 'folders', 'network', 'privileges'];
+import { planAsCopy } from './plan/plan-copy.ts';
+import { CONSENT_KINDS as KINDS, type ConsentKind } from '../../../../src/ledger/pipelines/setup-types.ts';
 
 export const CONSENT_FLAGS = {
   allow: { kind: 'list', value: 'KINDS', summary: `grant without asking: ${KINDS.join(', ')} or all` },
@@ -17,7 +17,7 @@ export type Consent = Pick<PlanOptions, 'deployed' | 'allows'>;
 
 export type ConsentOptions = {
   /** What is granted without a question. */
-  readonly allow?: readonly Wish['kind'][];
+  readonly allow?: readonly ConsentKind[];
   /** Lists open wishes instead of asking at a terminal, as a dry run must. */
   readonly neverAsks?: boolean;
   /** An earlier plan of this run, whose answers apply again. */
@@ -32,7 +32,7 @@ export type ConsentOptions = {
 export async function planWithConsent(
   context: Context,
   project: string,
-  planWith: (consent: Consent) => Plan,
+  planFile: (consent: Consent) => Plan,
   {
     allow: kinds = [],
     answered,
@@ -42,16 +42,17 @@ export async function planWithConsent(
   }: ConsentOptions,
 ): Promise<Plan> {
   const { api, screen, world } = context;
-  if (answered !== undefined) return planAgain(answered, planWith);
+  if (answered !== undefined) return planAgain(answered, planAsCopy(planFile, answered.copy));
   const earlier = await readEarlierConsent(api, project).catch((error: unknown) => {
     // The comparison explains whose project it is.
     if (error instanceof ApiError && error.status === 403) return null;
     // A mistake in the files is reported even without a cluster.
-    planWith({});
+    planFile({});
     throw error;
   });
-  if (earlier === null) return planWith({});
-  const { deployed, isGranted, isDeclined } = earlier;
+  if (earlier === null) return planFile({});
+  const { deployed, isGranted, isDeclined, copy } = earlier;
+  const planWith = planAsCopy(planFile, copy);
   const planAllowing = (allows: (wish: Wish) => boolean): Plan => planWith({ deployed, allows });
   const isNew = (wish: Wish): boolean => !isGranted(wish);
   const isRemote = world.remoteUser !== undefined;
@@ -152,7 +153,7 @@ function planAgain({ deployed, granted, declined = [] }: Plan, planWith: (consen
   return { ...planWith({ deployed, allows }), declined };
 }
 
-export function parseKinds(texts: readonly string[]): readonly Wish['kind'][] {
+export function parseKinds(texts: readonly string[]): readonly ConsentKind[] {
   return texts
     .flatMap((text) => text.split(','))
     .flatMap((word) => {

@@ -6,6 +6,7 @@ import type { Plan, ServicePlan } from '../plan/plan-types.ts';
 import type { LiveApp } from './live-app.ts';
 import type { Installation } from './marker.ts';
 import type { Storage } from './storage.ts';
+import type { ConsentKind } from '../../../../../src/ledger/pipelines/setup-types.ts';
 
 /** One step of a run. Steps come from comparing the plan with the cluster, so a later run does what is left. */
 export type Change = {
@@ -16,6 +17,8 @@ export type Change = {
   readonly undoneVars?: readonly string[];
   /** The new program may convert the data, or fail to read it. */
   readonly replacesImage?: boolean;
+  /** It changes nothing that a task or a dependent service sees. */
+  readonly isSetting?: boolean;
   /** Asked after the step: whether it revealed something that makes the remaining steps wrong. */
   readonly outdatesPlan?: () => Promise<boolean>;
 };
@@ -25,6 +28,8 @@ export type UpOptions = {
   readonly peer?: string | undefined;
   /** Other users whose apps the run may take. */
   readonly owners?: readonly string[];
+  /** What is granted without a question. */
+  readonly allow?: readonly ConsentKind[];
   readonly pulls?: boolean;
   /** Also pulls an image that was rolled back. */
   readonly pullsHeld?: boolean;

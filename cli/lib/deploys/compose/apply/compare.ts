@@ -24,6 +24,7 @@ import { stopApp } from './wait.ts';
 import { withPartnerHosts } from './partner-hosts.ts';
 import { portChanges } from './port-changes.ts';
 import { platformChanges } from './platform-changes.ts';
+import { setupChanges } from './setup-changes.ts';
 
 export type ServiceChanges = {
   readonly service: ServicePlan;
@@ -127,6 +128,7 @@ async function compareService(
   const { changes: fills, sources } = await fillChanges(comparison);
   const privileges = await privilegeChanges(comparison);
   const ports = await portChanges(comparison);
+  const setup = await setupChanges(comparison);
   // A dyno must never run with only some of its volumes or settings.
   const mustStop =
     (volumes.length > 0 ||
@@ -153,6 +155,7 @@ async function compareService(
       ...volumes,
       ...privileges,
     ]),
+    ...setup.before,
     ...newArgChanges(comparison),
     ...(await containerChanges(comparison)),
     ...(await platformChanges(comparison)),
@@ -160,11 +163,14 @@ async function compareService(
     ...configChanges(comparison, { ...ports.record, depth, sources }),
     ...(await deployChanges(comparison)),
     ...oldArgChanges(comparison),
+    ...setup.after,
   ];
   if (!service.runsOnce)
     return { service, depth, early, late: [...late, ...formationChanges(comparison, mustStop)] };
   // A completed task runs again when it or a dependency changes.
-  const isOutdated = late.length > 0 || needed.some((other) => other.late.length > 0);
+  const isOutdated = [late, ...needed.map((other) => other.late)]
+    .flat()
+    .some(({ isSetting }) => isSetting !== true);
   const hasCompleted = COMPLETED_VAR in config;
   const isDue = (isOutdated || !hasCompleted) && options.staysStopped !== true;
   return {

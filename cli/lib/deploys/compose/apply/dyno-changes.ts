@@ -33,7 +33,8 @@ export function scaleOf({ service, formation, options }: Comparison): Scale {
   const live = formation.find((entry) => entry.type === service.type);
   const running = live?.quantity ?? 0;
   const earlier = options.restoresScale === true ? live?.stopped_quantity : undefined;
-  const quantity = options.staysStopped === true ? running : (service.quantity ?? (running || earlier || 1));
+  const keepsScale = options.staysStopped === true || service.isPaused === true;
+  const quantity = keepsScale ? running : (service.quantity ?? (running || earlier || 1));
   const keepsSize = options.catalogue !== undefined && (running > 0 || live?.size !== DEFAULT_SIZE.name);
   const size = (keepsSize ? live?.size : null) ?? service.size ?? live?.size ?? DEFAULT_SIZE.name;
   return { live, running, quantity, size };

@@ -3,7 +3,7 @@ import type { Privilege } from '../../../../../src/ledger/containers/privileges.
 import type { Client } from '../../../api/client.ts';
 import { holdsFolder } from './folder-consent.ts';
 import type { FolderResource } from '../../../../../src/api/data/folder.ts';
-import type { Deployed, DeployedService, Wish } from '../plan/plan-types.ts';
+import type { Deployed, DeployedService, Plan, Wish } from '../plan/plan-types.ts';
 import type { Marker } from './marker.ts';
 import { projectApps } from './project-apps.ts';
 import { overlaps } from '../../../../../src/ledger/published-ports/port-range.ts';
@@ -11,6 +11,7 @@ import { readDeployed } from './read-deployed.ts';
 
 export type EarlierConsent = {
   readonly deployed: Deployed;
+  readonly copy: Plan['copy'];
   readonly isGranted: (wish: Wish) => boolean;
   readonly isDeclined: (wish: Wish) => boolean;
 };
@@ -46,8 +47,11 @@ export async function readEarlierConsent(api: Client, project: string): Promise<
     .values()
     .some(({ privileges }) => privileges.some(({ kind }) => kind === 'folder'));
   const folders = hasFolders ? await api.get('/kith/folders') : [];
+  const resources = await Promise.all(apps.map(({ app }) => api.get(`/apps/${app}`)));
+  const copies = resources.flatMap(({ copy }) => copy ?? []);
   return {
     deployed,
+    copy: copies.find(({ isolated }) => isolated) ?? copies[0],
     isGranted: (wish) => !isWithdrawn(wish) && isGranted(wish, byService.get(wish.service), folders),
     isDeclined: ({ service, key }) => byService.get(service)?.marker.declined?.includes(key) === true,
   };

@@ -29,6 +29,7 @@ import { equalsRoot } from '../../../../../src/ledger/ways/equals-root.ts';
 import { planDevices } from './devices.ts';
 import { shownPath } from '../../../portable-path.ts';
 import { planProxyGuards } from './proxy-guards.ts';
+import { planSetupFields } from './setup-fields.ts';
 
 export type PlanOptions = Partial<Selection> & {
   readonly deployed?: Deployed;
@@ -182,6 +183,7 @@ function planService(
     ...(type === 'web' && planProxyGuards(field, app, planning)),
     check: planCheck(field.get('healthcheck')),
     needs: dependenciesOf(field),
+    ...planSetupFields(field),
   };
   const clear = withExtraHosts(withNetworkPlan(basic, network, field, planning), field, planning);
   const service = { ...clear, sealed: planSealed(clear, field, planning.project) };

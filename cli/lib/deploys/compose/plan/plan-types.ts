@@ -8,6 +8,7 @@ import type { Privilege } from '../../../../../src/ledger/containers/privileges.
 import type { PortRange } from '../../../../../src/ledger/published-ports/published-types.ts';
 import type { GitSource } from './git-source.ts';
 import type { HostAccess } from '../../../../../src/ledger/ways/equals-root.ts';
+import type { KithFields } from '../../../../../src/deploys/setups/kith-fields.ts';
 
 /** What a note means, for code that judges a plan. */
 export type NoteKind =
@@ -146,6 +147,10 @@ export type ServicePlan = {
   /** It wants further devices, which have no consent. */
   readonly lacksDevices?: boolean;
   readonly needs: readonly Dependency[];
+  /** The fields that `x-kith` shares with app.json. */
+  readonly setup?: KithFields;
+  /** A worker of a copy. Only `ps:scale` starts it. */
+  readonly isPaused?: true;
 };
 
 /** Each service comes after those that it depends on. */
@@ -163,6 +168,8 @@ export type Plan = {
   /** Those that the user has refused in this run. */
   readonly declined?: readonly Wish[];
   readonly deployed: Deployed;
+  /** Present if `apps:copy` made the project. */
+  readonly copy?: { readonly isolated: boolean };
 };
 
 /** What a service keeps from earlier runs, unless its file names another choice. */

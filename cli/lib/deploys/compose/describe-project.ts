@@ -1,0 +1,63 @@
+import { stringify } from 'yaml';
+import type { KithFields } from '../../../../src/deploys/setups/kith-fields.ts';
+import { readKith, withoutEmpty } from '../../../../src/deploys/setups/read-kith.ts';
+import { secretFinder, withoutSecrets } from '../../../../src/deploys/setups/without-secrets.ts';
+import { IMAGE_TIMEOUTS } from '../../../../src/ledger/traffic/image-timeouts.ts';
+import { MARKER_VAR } from '../../../../src/lib/settings/compose-marker.ts';
+import type { Client } from '../../api/client.ts';
+import { mustFindProjectApps, type ProjectApp } from './apply/project-apps.ts';
+import { SETUP_KEYS } from './plan/setup-fields.ts';
+import { isArg } from '../../../../src/lib/settings/sealed-words.ts';
+
+export type ProjectDescription = {
+  /** An override file, which Compose merges with the project's own. */
+  readonly file: { readonly services: Readonly<Record<string, { readonly 'x-kith': KithFields }>> };
+  readonly text: string;
+  /** What the file cannot hold. */
+  readonly notes: readonly string[];
+};
+
+/** Reads what a project's services have besides their Compose keys, such as domains and backups. */
+export async function describeProject(api: Client, project: string): Promise<ProjectDescription> {
+  const services: Record<string, { readonly 'x-kith': KithFields }> = {};
+  const notes: string[] = [];
+  for (const found of await mustFindProjectApps(api, project)) {
+    const safe = withoutSecrets(ownFields(await readKith(api, found.app), found), secretFinder(found.config));
+    if (Object.keys(safe.kith).length > 0) services[found.marker.service] = { 'x-kith': safe.kith };
+    notes.push(...[...safe.notes, ...varsNote(found)].map((text) => `${found.app}: ${text}`));
+  }
+  // Compose would take a single $ for a variable.
+  const text = stringify({ services }, { lineWidth: 0, aliasDuplicateObjects: false }).replaceAll(
+    '$',
+    '$$$$',
+  );
+  return {
+    file: { services },
+    text: `# compose.override.yaml of the project ${project}. Keep it beside the Compose file.\n${text}`,
+    notes,
+  };
+}
+
+/** Leaves out what the Compose keys already say. */
+function ownFields(kith: KithFields, { marker }: ProjectApp): KithFields {
+  const { rules = {}, volumes: planned } = marker;
+  const routing = Object.entries(kith.routing ?? {}).filter(
+    ([key, value]) => value !== rules[key] && !(key in IMAGE_TIMEOUTS && key in rules),
+  );
+  const volumes = Object.entries(kith.volumes ?? {}).flatMap(([name, volume]) => {
+    if (!planned.includes(name) && !(name in marker.sources)) return [[name, volume] as const];
+    return volume.replicate === undefined ? [] : [[name, { replicate: volume.replicate }] as const];
+  });
+  return withoutEmpty({
+    ...Object.fromEntries(Object.entries(kith).filter(([key]) => SETUP_KEYS.includes(key))),
+    routing: Object.fromEntries(routing),
+    volumes: Object.fromEntries(volumes),
+  });
+}
+
+function varsNote({ config, marker }: ProjectApp): readonly string[] {
+  const names = Object.keys(config).filter(
+    (key) => !(key in marker.config) && !key.startsWith(MARKER_VAR) && !isArg(key),
+  );
+  return names.length === 0 ? [] : [`The Compose file lacks the config vars ${names.join(', ')}`];
+}
