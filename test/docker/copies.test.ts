@@ -26,15 +26,17 @@ const configOf = (app: string) => ash.call<Record<string, string>>(`/apps/${app}
 
 /** Both streams, whether or not it fails. */
 async function said(args: readonly string[], cwd = '/'): Promise<string> {
-  const { stdout, stderr } = await ash.tryKith(args, { cwd });
+  const { stdout, stderr } = await ash.tryKith(args, { cwd, withinMs: LONG.timeout });
   return stdout + stderr;
 }
 
-const inside = (app: string, script: string): Promise<string> =>
-  said(['ps:exec', '-a', app, '--dyno', 'web.1', script]);
+const inside = async (app: string, script: string): Promise<string> =>
+  (await ash.tryKith(['ps:exec', '-a', app, '--dyno', 'web.1', `(${script}) 2>&1`])).stdout;
 const sql = (url: string, query: string): string => `psql -qtA "${url}" -c "${query}"`;
 
 test("an app's copy has its data, login and own add-ons", LONG, async () => {
+  // An open dashboard would poll all the time.
+  await ui.page.goto('about:blank');
   await kith('apps:create shop --no-remote --buildpack procfile');
   for (const service of ['kith-postgresql', 'kith-redis'])
     await kith(`addons:create ${service} --wait -a shop`);
@@ -51,7 +53,7 @@ worker: exec sleep 9999`,
   });
   await deploy(ash, 'shop', join(cluster.dir, 'shop'));
   await kith('ps:scale worker=1 -a shop');
-  await ash.kith(['schedule:add', '* * * * *', 'true', '-a', 'shop']);
+  await ash.kith(['schedule:add', '@yearly', 'true', '-a', 'shop']);
   const before = await formationMet(ash, 'shop', 2);
   await inside(
     'shop',
@@ -179,7 +181,7 @@ volumes:
     });
     const up = (...args: string[]): Promise<string> => said(['compose:up', ...args], cwd);
     expect(await up('--dry-run')).toMatch(/domain www.family.example.*--allow backups/s);
-    await ash.kith(['compose:up', '--allow', 'backups'], { cwd });
+    await ash.kith(['compose:up', '--allow', 'backups'], { cwd, withinMs: LONG.timeout });
     expect(await up()).toContain('Nothing to change');
     await expect
       .poll(() => images.setTitle(ash, 'Recipes').then(() => true), { timeout: 120_000 })

@@ -1,7 +1,8 @@
 import { appCopyEndpoints } from '../../../src/api/endpoints/app-copies.ts';
 import { route } from '../router.ts';
+import type * as Steps from './app-copy-steps.ts';
 
-const steps = (): Promise<typeof import('./app-copy-steps.ts')> => import('./app-copy-steps.ts');
+const steps = (): Promise<typeof Steps> => import('./app-copy-steps.ts');
 
 export const appCopyRoutes = [
   route(appCopyEndpoints.create, async (request, { name }) => (await steps()).createCopy(request, name)),

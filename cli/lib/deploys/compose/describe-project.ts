@@ -1,4 +1,7 @@
+import { readFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
 import { stringify } from 'yaml';
+import { replaceFile } from '../../../../outside/replace.ts';
 import type { KithFields } from '../../../../src/deploys/setups/kith-fields.ts';
 import { readKith, withoutEmpty } from '../../../../src/deploys/setups/read-kith.ts';
 import { secretFinder, withoutSecrets } from '../../../../src/deploys/setups/without-secrets.ts';
@@ -8,8 +11,14 @@ import type { Client } from '../../api/client.ts';
 import { mustFindProjectApps, type ProjectApp } from './apply/project-apps.ts';
 import { SETUP_KEYS } from './plan/setup-fields.ts';
 import { isArg } from '../../../../src/lib/settings/sealed-words.ts';
+import { visibleText } from '../../../../src/lib/text/visible-text.ts';
+import { CliError } from '../../line/cli-error.ts';
+import type { Context } from '../../line/context.ts';
+import { fileError } from '../../line/file-error.ts';
 
-export type ProjectDescription = {
+const HEADER = '# Written by `kith apps:describe`, which replaces this file.';
+
+type ProjectDescription = {
   /** An override file, which Compose merges with the project's own. */
   readonly file: { readonly services: Readonly<Record<string, { readonly 'x-kith': KithFields }>> };
   readonly text: string;
@@ -17,8 +26,31 @@ export type ProjectDescription = {
   readonly notes: readonly string[];
 };
 
+/** Prints a project's override file, or writes it. It replaces only a file that it has written. */
+export async function writeOverride(
+  { api, screen, world }: Context,
+  project: string,
+  output: string | undefined,
+): Promise<void> {
+  const { file, text, notes } = await describeProject(api, project);
+  for (const note of notes) screen.warn(visibleText(note));
+  if (output === undefined || output === '-')
+    return screen.isJson ? screen.json(file) : screen.lines(text.trimEnd().split('\n'));
+  const path = resolve(world.cwd, output);
+  const before = await readFile(path, 'utf8').catch(() => '');
+  if (!/\.ya?ml$/i.test(path) || (before.trim() !== '' && !before.includes(HEADER)))
+    throw new CliError(`Cannot write "${output}": a project's description needs a YAML file of its own`, {
+      hint: 'Use a new file such as compose.override.yaml, or leave out --output and copy the fields',
+    });
+  await replaceFile(path, text, { mode: 0o644 }).catch((cause: unknown) =>
+    Promise.reject(fileError(path, cause)),
+  );
+  if (screen.isJson) screen.json({ path, notes });
+  else screen.line(`Wrote ${output}. Keep it beside the Compose file of ${project}`);
+}
+
 /** Reads what a project's services have besides their Compose keys, such as domains and backups. */
-export async function describeProject(api: Client, project: string): Promise<ProjectDescription> {
+async function describeProject(api: Client, project: string): Promise<ProjectDescription> {
   const services: Record<string, { readonly 'x-kith': KithFields }> = {};
   const notes: string[] = [];
   for (const found of await mustFindProjectApps(api, project)) {
@@ -33,7 +65,7 @@ export async function describeProject(api: Client, project: string): Promise<Pro
   );
   return {
     file: { services },
-    text: `# compose.override.yaml of the project ${project}. Keep it beside the Compose file.\n${text}`,
+    text: `${HEADER}\n${text}`,
     notes,
   };
 }

@@ -67,6 +67,8 @@ export async function previewProject(context: Context, options: ProjectOptions):
     if (screen.isJson) screen.json(runReport(plan, changes));
     else printChanges(screen, changes);
   }
+  if ((await context.api.get('/kith/peers')).every(({ runtime }) => runtime !== 'docker'))
+    screen.warn('No host has a Docker Engine yet, which images require. See `kith doctor`');
   if (options.replicates) screen.note('Each volume would get a live copy');
   await warnOfOrphans(context, plan);
   mustNotBeBlocked(plan);

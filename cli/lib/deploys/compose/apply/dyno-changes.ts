@@ -50,15 +50,14 @@ export function formationChanges(comparison: Comparison, isStopped: boolean): re
   const { type } = service;
   const { live, running, quantity, size } = scaleOf(comparison);
   const isScaled = isStopped || quantity !== running || size !== live?.size;
-  const peer = hostOf(comparison);
+  const mustPin = service.peer !== null || wantsDevices(service);
+  // A dry run can show the other steps while the cluster still lacks Docker.
+  const peer = mustPin || comparison.options.isDryRun !== true ? hostOf(comparison) : '';
   const devices = [...new Set(service.devices)].sort();
   const isPinned = live?.pin?.peer.name === peer && isDeepStrictEqual(live.pin.devices, devices);
   return [
-    ...changeIf(
-      (service.peer !== null || wantsDevices(service)) && !isPinned,
-      [`pin it to ${peer}`, ...devices].join(', with '),
-      async () =>
-        printWarnings(screen, await api.put(`/kith${path}/formation/${type}/pin`, { peer, devices })),
+    ...changeIf(mustPin && !isPinned, [`pin it to ${peer}`, ...devices].join(', with '), async () =>
+      printWarnings(screen, await api.put(`/kith${path}/formation/${type}/pin`, { peer, devices })),
     ),
     ...changeIf(
       isScaled,
