@@ -119,11 +119,11 @@ async function otherNotes(api: SetupReader, app: AppResource): Promise<readonly 
     api.get(`${kithPath(app.id)}/traffic`),
   ]);
   const lacking = [
-    repository !== null && 'the connected repository (`kith repo:connect`)',
-    coupling !== null && 'the pipeline (`kith pipelines:add`)',
+    repository !== null && 'the connected repository (see `kith help repo:connect`)',
+    coupling !== null && 'the pipeline (see `kith help pipelines:add`)',
     // The first is the owner.
-    (collaborators?.length ?? 0) > 1 && 'collaborators (`kith access:add`)',
-    !app.acm && (certificates?.length ?? 0) > 0 && 'uploaded certificates (`kith certs:add`)',
+    (collaborators?.length ?? 0) > 1 && 'collaborators (see `kith help access:add`)',
+    !app.acm && (certificates?.length ?? 0) > 0 && 'uploaded certificates (see `kith help certs:add`)',
     canary !== null && 'the canary',
     app.maintenance && 'maintenance mode',
   ].filter((each) => each !== false);

@@ -84,7 +84,9 @@ function parseRule(given: string, value: string | null): readonly [string, strin
   if (!kinds.includes(kind)) refuse(unknownKey(kind, [...new Set(kinds)]));
   const key = parseRuleKey(given);
   if (kind === 'basic-auth' && value !== null)
-    refuse(`${key} must be null, because the file holds no passwords. Set it with \`kith routing:set\``);
+    refuse(
+      `${key} must be null, because the file holds no passwords. Set it with \`kith routing:set ${key}=PASSWORD -a APP\``,
+    );
   if (value === null) return isLoginRule(key) ? [key, null] : refuse(`${key} needs a value`);
   const stored = parseRuleValue(key, value, RULE_CHECKS);
   if (key !== 'timeout' && key !== 'idle') return [key, stored];

@@ -23,7 +23,7 @@ export async function planSetup(
 ): Promise<SetupPlan> {
   const isNew = app.isNew === true;
   const [kith, formation, basics] = await Promise.all([
-    isNew ? ({} as KithFields) : readKith(api, app.name),
+    isNew ? {} : readKith(api, app.name),
     isNew ? [] : api.get(`${appPath(app.name)}/formation`),
     planBasics(api, app, wanted, secrets),
   ]);
