@@ -43,11 +43,10 @@ export async function kithSteps(
   if (read.errors.length > 0) throw new SetupFailure('invalid app.json', read.errors);
   // As without rules of its own, so that a repeated attempt decides alike.
   const bare = review && {
-    ...app,
     routing: new Map(),
-    coupling: { pipeline: review.pipeline, stage: 'review' },
+    coupling: { pipeline: review.pipeline, stage: 'review' as const },
   };
-  const inherited = bare === null ? [] : inheritedBy(localPeer.view(), bare as App).map(({ rule }) => rule);
+  const inherited = bare === null ? [] : inheritedBy(localPeer.view(), bare).map(({ rule }) => rule);
   const kith = review === null ? read.kith : forPreview(read.kith, inherited);
   const hasImage = kith.image !== undefined;
   // A build applies the formation itself.

@@ -27,7 +27,13 @@ export const coupledApps = valuesWhere(({ destroyed, coupling }: App) => !destro
 /** @param isLeaving names apps to do without */
 export function inheritedBy(
   view: View,
-  { coupling, routing }: App,
+  {
+    coupling,
+    routing,
+  }: {
+    readonly routing: Rules;
+    readonly coupling: Pick<NonNullable<App['coupling']>, 'pipeline' | 'stage'> | null;
+  },
   isLeaving: (app: App) => boolean = () => false,
 ): readonly Inherited[] {
   if (coupling?.stage !== 'review' || !view.pipelines.has(coupling.pipeline)) return [];
