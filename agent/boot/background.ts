@@ -30,6 +30,7 @@ import { logRetentionMs } from '../../src/ledger/log-retention/retention.ts';
 import { backupRoomMiB } from '../../src/lib/limits/disk-reserve.ts';
 import type { DiskFact } from '../../src/facts.ts';
 import { spaceSurvey } from '../peer/disks/space-survey.ts';
+import { mendAfterTakeover } from '../data/databases/passwords/mend-after-takeover.ts';
 
 const LOAD_EVERY_MS = 60_000;
 
@@ -81,6 +82,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
     follow();
   }
   rebuildServers(agent);
+  mendAfterTakeover(agent);
   agent.servers.scripts.keep(agent.chores, agent.addons);
   agent.indexes.keep(() => loop.state.dynos);
 }

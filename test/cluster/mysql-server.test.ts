@@ -72,8 +72,10 @@ test('a backup of the cluster does not stop it', TEST, async () => {
   expect((await ash.dynos(SERVER)).map(({ id }) => id)).toEqual(before.map(({ id }) => id));
 });
 
-test('it comes back on another host with its data', TEST, async () => {
+test('it comes back on another host with its data, and with logins that its copy lacked', TEST, async () => {
   await sql(ash, "INSERT INTO cats VALUES ('Kit')");
+  const admin = `DB_USERNAME=kith; DB_PASSWORD=${(await ash.kith(['config:get', 'ADMIN_PASSWORD', '-a', SERVER])).trim()};`;
+  expect(await sql(ash, `DROP USER ${(await config())['DB_USERNAME']}`, admin)).toBe('');
   const writtenAt = Date.now();
   await eventually(async () => {
     const { survives, live_copy: copy } = await status();
