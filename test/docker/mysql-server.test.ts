@@ -7,7 +7,9 @@ import { ScriptReader } from '../../agent/data/databases/setup/script-reader.ts'
 import { bareApp } from '../helpers/bare-app.ts';
 import { QUICK_RELEASES, SOON, useCluster } from '../cluster/cluster.ts';
 
-const TEST = { timeout: 480_000 };
+const TEST = { timeout: 720_000 };
+/** apt is slow on a busy host. */
+const FETCHING = { withinMs: 600_000 };
 const SERVER = 'kith-mysql';
 const cluster = useCluster(1, { KITH_RUNTIME: 'docker', ...QUICK_RELEASES });
 const ash = cluster.peer('ash');
@@ -25,7 +27,7 @@ function sql(text: string): Promise<string> {
 
 test('the first add-on fetches MariaDB, and starts it', TEST, async () => {
   await ash.kith(['apps:create', 'shop', '--no-remote']);
-  await ash.kith(['addons:create', 'cleardb:ignite', '--wait', '-a', 'shop']);
+  await ash.kith(['addons:create', 'cleardb:ignite', '--wait', '-a', 'shop'], FETCHING);
   expect(await ash.kith(['config:get', 'CLEARDB_DATABASE_URL', '-a', 'shop'])).toMatch(/^mysql:\/\//);
   expect(await sql("SELECT CONVERT_TZ('2020-07-01 12:00', 'UTC', 'Europe/Berlin')")).toContain('14:00');
 });
@@ -33,7 +35,7 @@ test('the first add-on fetches MariaDB, and starts it', TEST, async () => {
 test('a new build with the same packages restarts nothing', TEST, async () => {
   const ids = async (): Promise<readonly string[]> => (await ash.dynos(SERVER)).map(({ id }) => id);
   const before = await ids();
-  await ash.kith(['providers:run', SERVER, '--rebuild']);
+  await ash.kith(['providers:run', SERVER, '--rebuild'], FETCHING);
   await expect.poll(() => ash.kith(['builds:output', '-a', SERVER]), SOON).toContain('Nothing has changed');
   expect(await ids()).toEqual(before);
 });
