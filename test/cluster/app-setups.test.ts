@@ -21,7 +21,7 @@ const cli = new PeerCli(ash);
 const shop = join(cluster.dir, 'shop');
 const file = join(shop, 'app.json');
 
-type Fields = Record<string, any>;
+type Fields = Record<string, Record<string, unknown>>;
 const read = (): Fields => JSON.parse(readFileSync(file, 'utf8'));
 const described = async (app: string): Promise<Fields> =>
   JSON.parse(await cli.run(`apps:describe -a ${app}`));
@@ -115,7 +115,7 @@ test('rebuilds the app under another name, locked, and finishes once its domain 
   const second = await cli.try(`${line} --confirm twin`);
   expect(second.status, second.stderr).toBe(0);
   expect(second.stdout + second.stderr).not.toContain('seeded');
-  const { drains: _drains, ...kith } = read()['kith'];
+  const { drains: _drains, ...kith } = read()['kith'] ?? {};
   expect((await described('twin'))['kith']).toEqual(kith);
   expect(await cli.run(`${line} --confirm twin`)).toContain('Nothing to change');
 });
