@@ -7,6 +7,7 @@ const HEAD_BYTES = 262;
 const UNPACK = 'Unpack it, and load the .sql file';
 /** By the start of the file, read as Latin-1. */
 const OTHER_FILES: readonly (readonly [start: RegExp, what: string, hint: string])[] = [
+  // oxlint-disable-next-line no-control-regex
   [/^(?:\xfd7zXZ|BZh\d1AY|7z\xbc\xaf|Rar!|\x1f\x8b|PK\x03\x04)/, 'an archive that Kith cannot open', UNPACK],
   [
     /^[^]{257}ustar/,
