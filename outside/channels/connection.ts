@@ -8,7 +8,13 @@
 import type { Duplex } from 'node:stream';
 import { PlatformError } from '../../src/errors.ts';
 import { wireBytes } from '../../src/sites/link/costs.ts';
-import { encodeFrame, FRAME, frameReader, type Frame } from '../../src/sites/link/frames.ts';
+import {
+  encodeFrame,
+  FRAME,
+  frameReader,
+  PAYLOAD_BYTES_MAX,
+  type Frame,
+} from '../../src/sites/link/frames.ts';
 import { LinkChannel } from './link-channel.ts';
 
 /** Time is counted in ticks, so that a stalled agent does not blame the other end. */
@@ -28,6 +34,8 @@ export type ConnectionOptions = {
   readonly onChannel: (channel: Duplex) => void;
   /** Asks after every silent tick. That notices a loss within 35 s, and costs some traffic. */
   readonly isWatchful?: boolean;
+  /** The most that a frame carries. `CHANNELS_MAX` such frames must stay below `UNSENT_BYTES_MAX`. */
+  readonly payloadBytes?: number;
   /** Called every few seconds while there is traffic. */
   readonly onTraffic?: (bytes: number, wasHeard: boolean) => void;
 };
@@ -110,6 +118,7 @@ export class Connection {
 
   #add(channels: Map<number, LinkChannel>, id: number): LinkChannel {
     const channel: LinkChannel = new LinkChannel({
+      payloadBytes: this.#options.payloadBytes ?? PAYLOAD_BYTES_MAX,
       send: (type, payload, done) => {
         this.#send(type, id, payload);
         if (done === undefined) return;

@@ -8,6 +8,8 @@ import { finished, type Duplex } from 'node:stream';
 
 export const CONNECTED = 0;
 export const REFUSED = 1;
+/** Half of what Node reads at once, so that no small frame is left over. */
+export const PAYLOAD_BYTES = 32 * 1024;
 
 /** Leaves the rest unread. Resolves with null if the channel ends or breaks first. */
 export function firstByte(channel: Duplex): Promise<number | null> {
@@ -33,6 +35,14 @@ export function splice(one: Duplex, other: Duplex): void {
 }
 
 function pass(from: Duplex, to: Duplex): void {
+  // Bulk data is joined until the event loop turns, because each write to a socket has a fixed cost.
+  if (to instanceof Socket) {
+    from.on('data', (chunk: Buffer) => {
+      if (chunk.length < PAYLOAD_BYTES || to.writableCorked > 0) return;
+      to.cork();
+      setImmediate(() => to.uncork());
+    });
+  }
   from.pipe(to);
   // This also keeps a listener for errors.
   finished(from, (error) => {

@@ -1,4 +1,4 @@
-import { FRAME, PAYLOAD_BYTES_MAX, type Frame } from '../../src/sites/link/frames.ts';
+import { FRAME, type Frame } from '../../src/sites/link/frames.ts';
 import { TwoWayStream } from './two-way-stream.ts';
 
 /** Allows about 6 Mbit/s at a round trip of 600 ms. */
@@ -11,6 +11,7 @@ const CHUNK_BYTES = 128;
 const RESET = new Error('The other cluster closed the channel');
 
 type Wire = {
+  readonly payloadBytes: number;
   /** Calls `done` when the connection can take more. */
   send(type: number, payload?: Buffer, done?: () => void): void;
   forget(): void;
@@ -70,7 +71,7 @@ export class LinkChannel extends TwoWayStream {
   #send(chunk: Buffer, done: (error?: Error) => void): void {
     if (this.#isCut || this.destroyed) return done(new Error('The channel is closed'));
     if (chunk.length === 0) return done();
-    const piece = chunk.subarray(0, PAYLOAD_BYTES_MAX);
+    const piece = chunk.subarray(0, this.#wire.payloadBytes);
     if (this.#credit < piece.length + CHUNK_BYTES) {
       this.#blocked = () => this.#send(chunk, done);
       return;

@@ -44,6 +44,29 @@ test("reaches a container's ports, also one that is open only on its loopback", 
   expect(await hasPage(inner)).toBe(true);
 });
 
+test("finds a server from an image in the app's group, and prints its login", SLOW, async () => {
+  // The image's name marks it as a server.
+  await deploy('postgres', imageOn('5432'));
+  await ash.kith(['config:set', 'POSTGRES_PASSWORD=p@ss/word', 'POSTGRES_DB=shop', '-a', 'postgres']);
+  await ash.kith([
+    'names:set',
+    'db',
+    '--type',
+    'worker',
+    '--port',
+    '5432',
+    '--group',
+    'shop',
+    '-a',
+    'postgres',
+  ]);
+  await ash.kith(['apps:create', 'site', '--no-remote']);
+  await ash.kith(['names:set', '--group', 'shop', '-a', 'site']);
+  using forward = await forwardAt(ash, '-a site');
+  expect(forward.url).toMatch(/^postgres:\/\/postgres:p%40ss%2Fword@127\.0\.0\.1:2\d{4}\/shop$/);
+  await expect.poll(() => hasPage(Number(new URL(forward.url).port)), SOON).toBe(true);
+});
+
 test("in the host's network, reaches only the dyno's own ports", SLOW, async () => {
   await using other = createServer((socket) => socket.end('secret')).listen(0, '127.0.0.1');
   await once(other, 'listening');

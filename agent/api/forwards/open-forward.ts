@@ -117,8 +117,8 @@ function mustFindAttached(request: ApiRequest, app: App): Addon {
   }
   throw notFound(
     'addon',
-    `The add-on "${asked}" is not attached to "${app.name}"`,
-    'See `kith addons -a APP`',
+    `That add-on is not attached to "${app.name}"`,
+    `See \`kith addons -a ${app.name}\``,
   );
 }
 

@@ -1,6 +1,12 @@
-import { duplexPair, type Duplex } from 'node:stream';
+import { Duplex } from 'node:stream';
 import { Connection } from '../../../outside/channels/connection.ts';
-import { CONNECTED, firstByte, REFUSED, splice } from '../../../outside/channels/forwarding.ts';
+import {
+  CONNECTED,
+  firstByte,
+  PAYLOAD_BYTES,
+  REFUSED,
+  splice,
+} from '../../../outside/channels/forwarding.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { noteSpentBuffers } from '../../lib/processes/spent-buffers.ts';
 import type { Api } from '../api.ts';
@@ -14,14 +20,16 @@ export type ForwardTarget = {
 
 /** Of all sessions together. Each takes a file descriptor, and up to a megabyte if its reader stalls. */
 const CONNECTIONS_MAX = 1_000;
+const JOINED_BYTES = 256 * 1024;
 
 let connections = 0;
 
 /** Returns the stream of an attach session that speaks the protocol of outside/channels/forwarding.ts. */
 export function serveForward(api: Api, { dials, isGone }: ForwardTarget): Duplex {
-  const [outer, inner] = duplexPair();
+  const [outer, inner] = joiningPair();
   const connection = new Connection(inner, {
     isDialler: false,
+    payloadBytes: PAYLOAD_BYTES,
     onChannel: (channel) => api.tasks.run('forward a connection', () => serveChannel(api, channel, dials)),
   });
   const close = (): void => connection.close();
@@ -29,6 +37,32 @@ export function serveForward(api: Api, { dials, isGone }: ForwardTarget): Duplex
   inner.once('close', () => outer.destroy());
   api.localPeer.when(isGone, { withinMs: Infinity, signal: connection.closed }).then(close, close);
   return outer;
+}
+
+/** Like `duplexPair`, but the frames of one turn leave `outer` as one chunk, and so take one write to the client. */
+function joiningPair(): readonly [outer: Duplex, inner: Duplex] {
+  let waiting: (() => void) | null = null;
+  const outer: Duplex = new Duplex({
+    read() {
+      const done = waiting;
+      waiting = null;
+      done?.();
+    },
+    // The connection never pauses. Its channels' credit bounds what arrives.
+    write(chunk: Buffer, _encoding, done) {
+      inner.push(chunk);
+      done();
+    },
+  });
+  const inner: Duplex = new Duplex({
+    writableHighWaterMark: JOINED_BYTES,
+    read() {},
+    writev(chunks: readonly { readonly chunk: Buffer }[], done) {
+      if (outer.push(Buffer.concat(chunks.map(({ chunk }) => chunk)))) done();
+      else waiting = done;
+    },
+  });
+  return [outer, inner];
 }
 
 async function serveChannel({ log }: Api, channel: Duplex, dials: ForwardTarget['dials']): Promise<void> {

@@ -17,17 +17,20 @@ export function encodeFrame({ type, channel, payload }: Frame): Buffer {
 
 /** Returns a function that yields the frames which a chunk completes. It holds less than one frame. */
 export function frameReader(): (chunk: Buffer) => Iterable<Frame> {
-  let rest: Buffer = Buffer.alloc(0);
+  const header = Buffer.alloc(HEADER_BYTES);
+  let part = header;
+  let filled = 0;
   return function* (chunk) {
-    rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
-    while (rest.length >= HEADER_BYTES) {
-      const end = HEADER_BYTES + rest.readUInt16BE(5);
-      if (rest.length < end) return;
+    for (let at = 0; ;) {
+      const copied = chunk.copy(part, filled, at);
+      at += copied;
+      filled += copied;
+      if (filled < part.length) return;
+      const payload = part === header ? null : part;
       // A copy, so that a small unread payload does not keep a large chunk in memory.
-      const payload = Buffer.from(rest.subarray(HEADER_BYTES, end));
-      const frame = { type: rest.readUInt8(0), channel: rest.readUInt32BE(1), payload };
-      rest = rest.subarray(end);
-      yield frame;
+      part = payload === null ? Buffer.allocUnsafe(header.readUInt16BE(5)) : header;
+      filled = 0;
+      if (payload !== null) yield { type: header.readUInt8(0), channel: header.readUInt32BE(1), payload };
     }
   };
 }

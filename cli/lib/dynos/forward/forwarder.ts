@@ -4,7 +4,13 @@ import type { Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Connection } from '../../../../outside/channels/connection.ts';
-import { breakOff, CONNECTED, firstByte, splice } from '../../../../outside/channels/forwarding.ts';
+import {
+  breakOff,
+  CONNECTED,
+  firstByte,
+  PAYLOAD_BYTES,
+  splice,
+} from '../../../../outside/channels/forwarding.ts';
 import { parseRecord } from '../../../../src/api/dynos/attach-frames.ts';
 import type { ForwardResource } from '../../../../src/api/endpoints/forwards.ts';
 import { backOffMs, type BackOff } from '../../../../src/back-off.ts';
@@ -85,6 +91,7 @@ export class Forwarder implements Disposable {
     this.#session = new Connection(socket.setNoDelay(true), {
       isDialler: true,
       isWatchful: true,
+      payloadBytes: PAYLOAD_BYTES,
       onChannel: (channel) => channel.destroy(),
     });
     return this.#session;
