@@ -1,6 +1,5 @@
 import { once } from 'node:events';
 import { connect, type NetConnectOpts, type Socket } from 'node:net';
-import { closeWhenReset } from './close-when-reset.ts';
 
 const KEEP_ALIVE_MS = 30_000;
 
@@ -15,6 +14,7 @@ export async function openSocket(place: NetConnectOpts, withinMs: number): Promi
     socket.destroy();
     throw error;
   }
-  if ('port' in place) closeWhenReset(socket.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_MS));
+  // Not `closeWhenReset`: once both sides have ended, it would drop what a slow reader has yet to get.
+  if ('port' in place) socket.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_MS);
   return socket;
 }

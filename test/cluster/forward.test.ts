@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, onTestFailed, test } from 'vitest';
 import { builtLauncher } from '../../scripts/lib/built-kith.ts';
 import { ForwardProcess } from '../../scripts/lib/forward-process.ts';
 import { must, run } from '../../scripts/lib/kith.ts';
@@ -73,7 +73,8 @@ test(
     const bulk = randomBytes(8 * 2 ** 20);
     for (const peer of cluster.peers) {
       const [web, debug] = [await unusedPort(), await unusedPort()];
-      using _ = await forwardAt(peer, `${web}:PORT,${debug}:${debugPort} -a shop`);
+      using forward = await forwardAt(peer, `${web}:PORT,${debug}:${debugPort} -a shop`);
+      onTestFailed(() => void process.stderr.write(forward.stderr));
       const last = String(await exchange(web, ''));
       expect(last).toMatch(/^\d+$/);
       // A connection that nobody reads holds up no other.

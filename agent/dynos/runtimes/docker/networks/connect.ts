@@ -6,6 +6,9 @@ import type { DockerDyno } from '../docker-dyno.ts';
 import type { DockerParts } from '../parts.ts';
 import { LoopbackDoor } from './loopback-door.ts';
 
+/** A firewall in the dyno, such as a VPN's, may drop the attempt. The door still works then. */
+const DIRECT_MS = 2_000;
+
 const doors = new WeakMap<DockerDyno, LoopbackDoor>();
 
 /** Connects to a dyno at its address, or else at its loopback. Null if it listens at neither. */
@@ -28,5 +31,7 @@ export async function connectToContainer(
   if (hosts.includes(parts.network.gateway)) return null;
   const door = doors.get(dyno) ?? new LoopbackDoor(parts, dyno.parts.networkHolder);
   doors.set(dyno, door);
-  return (door.hasLedTo(port) ? null : await connectToAny(hosts, port)) ?? (await door.connect(port));
+  return (
+    (door.hasLedTo(port) ? null : await connectToAny(hosts, port, DIRECT_MS)) ?? (await door.connect(port))
+  );
 }
