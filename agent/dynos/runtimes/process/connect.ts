@@ -7,6 +7,9 @@ import type { DynoRecord } from '../keeper/protocol.ts';
 import { connectToAny } from '../lib/connect-to-any.ts';
 import { addressOf } from './known-dynos.ts';
 
+/** A pool opens many connections at once, and they share one search. */
+const searches = new Map<string, Promise<readonly string[]>>();
+
 /** Dynos share the host's network, so this connects only to a socket that the dyno's own processes have open. */
 export async function connectToProcess(record: DynoRecord, asked: DynoPort): Promise<Socket | null> {
   const port = asked === 'PORT' ? record.port : asked;
@@ -14,8 +17,14 @@ export async function connectToProcess(record: DynoRecord, asked: DynoPort): Pro
   const served = record.listening ? addressOf(record) : null;
   // The router trusts this address too, and the search below reads much of /proc.
   if (served?.port === port) return await connectToAny([served.host], port);
+  const key = `${record.dyno} ${port}`;
+  const search = searches.get(key) ?? findAddresses(record.pid, port).finally(() => searches.delete(key));
+  searches.set(key, search);
+  return await connectToAny(await search, port);
+}
+
+async function findAddresses(leader: number, port: number): Promise<readonly string[]> {
   const sockets = (await boundSockets('tcp')).filter((socket) => socket.port === port);
-  const own = sockets.length === 0 ? [] : await heldBy(record.pid, sockets);
-  const listeners = sockets.map((socket) => ({ host: hostOf(socket), isOwn: own.includes(socket) }));
-  return await connectToAny(ownAddresses(listeners), port);
+  const own = sockets.length === 0 ? [] : await heldBy(leader, sockets);
+  return ownAddresses(sockets.map((socket) => ({ host: hostOf(socket), isOwn: own.includes(socket) })));
 }

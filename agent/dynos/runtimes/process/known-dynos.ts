@@ -85,6 +85,7 @@ export class KnownDynos {
       yield { tag: 'started', dyno, address: addressOf(event) };
     } else if (event.tag === 'listening') {
       known.told = { ...known.told, listening: true };
+      known.record &&= { ...known.record, listening: true, host: event.host ?? null };
       yield { tag: 'listening', dyno, address: { host: event.host ?? LOOPBACK, port: known.port ?? 0 } };
     } else {
       known.told = { ...known.told, exited: true };

@@ -58,6 +58,7 @@ export class HostAccess {
   #blocksOutbound = false;
   readonly #inTurn = oneAtATime();
   readonly #looksInTurn = oneAtATime();
+  #sharedLook: Promise<readonly string[]> | null = null;
   #api: readonly RouterPort[] = [];
   #listeners: readonly HostListener[] = [];
   /** Null while the rules in the firewall are unknown. */
@@ -123,7 +124,10 @@ export class HostAccess {
 
   /** All listening sockets of the host. Null unless the dyno is in its network. */
   async listenersBeside(dyno: string): Promise<readonly HostListener[] | null> {
-    return this.#onHost.has(dyno) ? (await this.#look()).flatMap(parseListener) : null;
+    if (!this.#onHost.has(dyno)) return null;
+    // A pool opens many connections at once.
+    this.#sharedLook ??= this.#look().finally(() => (this.#sharedLook = null));
+    return (await this.#sharedLook).flatMap(parseListener);
   }
 
   /** Empty while a change is under way. */
