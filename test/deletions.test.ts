@@ -47,7 +47,8 @@ test('docs/internals/deletions.md lists each file that deletes data', () => {
       'agent/data/live-copy-engine/{mirror-engine,seed-files,files/{index-database,source-files,spool}}.ts',
       'agent/data/live-copy-engine/verification/{former-index,keep-unclear}.ts',
       'services/catalogue/qbittorrent.yaml',
-      'services/{backups/{postgresql,redis,rollback},export/postgresql}',
+      'services/{backups/{postgresql,redis,rollback},export/{mysql,postgresql},mysql/{settings,start}}',
+      'agent/data/backups/sql-copies/opened-copy.ts',
       'services/postgresql/{architecture,prepare-upgrade,start,replication/{lead,standby}}',
     ],
   );

@@ -43,7 +43,10 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/lib/files/disk-copies.ts': 'await moveDurably',
     'agent/data/volumes/unkept/fill-volume.ts': 'await moveDurably',
     'agent/data/volumes/volume-sizes.ts': 'await replaceFile',
+    'agent/data/databases/images/replaced-data.ts': 'await replaceFile; await moveDurably',
     'cli/lib/data/databases/psql-files.ts': 'replaceFile',
+    'cli/lib/deploys/compose/describe-project.ts': 'await replaceFile',
+    'cli/lib/deploys/setups/write-app-json.ts': 'await replaceFile',
     'cli/lib/heroku/preload-env.ts': 'replaceFileSync; replaceFileSync',
     'agent/data/backups/host-folders/add-files.ts':
       'folder.sync; folder.sync; folder.sync; folder.sync; await file.sync; folder.sync; folder.sync',
@@ -120,6 +123,7 @@ test('scripts sync what they move or mark', () => {
       'sync {} +; mv -T redis-keeping redis-kept-$(date -u +%Y%m%dT%H%M%S); sync .',
     'services/backups/postgresql': 'sync ${mark%/*}; fsync=off',
     'services/backups/rollback': 'fsync = off',
+    'services/export/mysql': 'sync --file-system $data.new; mv $data.new $data; sync $data/..',
     'services/export/postgresql':
       'fsync=off; sync --file-system $data.new; mv $data.new $data; sync $data/..',
     'services/export/redis': 'sync $data.new/appendonly.aof; mv $data.new $data; sync $data/..',

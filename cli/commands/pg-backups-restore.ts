@@ -3,7 +3,7 @@ import { restoreCommand } from '../lib/data/databases/dump-commands.ts';
 import { mustHaveFormat } from '../lib/data/databases/dump-format.ts';
 
 export default restoreCommand(ENGINES.postgresql, {
-  files: 'dump created by `kith pg:backups:download` or `pg_dump -Fc`',
+  files: 'dump created by `pg:backups:download` or `pg_dump -Fc`',
   details: 'If the restore fails, nothing changes. An app that runs a PostgreSQL image also takes plain SQL.',
   async check({ path, name, isRegular }, place, flags): Promise<void> {
     // The endpoint for a reset also takes SQL, and would restore nothing of a plain dump, which has no COMMIT.

@@ -1,5 +1,6 @@
 // @module-tag mariadb
 // @module-tag postgresql
+// @module-tag python
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';

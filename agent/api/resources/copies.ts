@@ -11,9 +11,8 @@ import { parseParams } from '../../../src/api/parse-params.ts';
 import { mustFindVolume, mustNotBeLost, ownedVolumes } from '../../../src/api/data/volume.ts';
 import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
-import type { DataSource } from '../../../src/interfaces/backups.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { isSaved, type Present } from '../../../src/ledger/backups/copies.ts';
+import { isSaved } from '../../../src/ledger/backups/copies.ts';
 import type { DataCopy, RecordedCopy } from '../../../src/ledger/backups/copy-types.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { type ApiRequest, ok } from '../api.ts';
@@ -24,6 +23,7 @@ import type { SqlOutcome } from '../../../src/interfaces/image-servers.ts';
 import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
 import { imageSql } from './image-servers.ts';
 import type { RestoreWish } from './image-sql.ts';
+import { mustBeReadable, presentOf } from './read-access.ts';
 import { withTrash } from './trash-replaced.ts';
 import { ownAddon } from './addon-data.ts';
 import { mustBeSqlDatabase, seesBackupsOf } from './backup-schedules.ts';
@@ -166,10 +166,6 @@ export function mustTakePaths({ name, config }: App): void {
   });
 }
 
-export function presentOf({ api }: ApiRequest): Present {
-  return { peers: api.localPeer.peers(), now: Date.now() };
-}
-
 function list(request: ApiRequest): Reply<readonly CopyResource[]> {
   const [view, present] = [request.view(), presentOf(request)];
   return ok(visibleCopies(view, present, request.caller).map((copy) => copyResource(view, present, copy)));
@@ -199,17 +195,6 @@ async function runningRestores(request: ApiRequest): Promise<Reply<readonly Runn
     };
   });
   return ok(shown);
-}
-
-export function mustBeReadable(request: ApiRequest, copy: DataCopy): DataSource {
-  if (isSaved(copy) || copy.kind === 'dump') return copy;
-  if (copy.kind !== 'live') throw unsuitableCopy(request.view(), copy, 'Cannot read it as a file');
-  if (copy.at !== null) return { ...copy, kind: 'live' };
-  throw new PlatformError(
-    'unavailable',
-    `The live copy ${copy.id} is incomplete, or its host is not reachable`,
-    { hint: 'See `kith backups`' },
-  );
 }
 
 function originOf(view: View, { id, kind, subject }: DataCopy): NonNullable<Restore['into']> {

@@ -11,7 +11,7 @@ import type { DiskCopies } from '../../../src/interfaces/kept-data.ts';
 import type { DiskCopy } from '../../../src/ledger/backups/copy-types.ts';
 import type { ApiRequest } from '../api.ts';
 import { download } from '../download.ts';
-import { presentOf } from './copies.ts';
+import { presentOf } from './read-access.ts';
 import { restoreFiles, sendFiles } from './files.ts';
 
 export async function visibleDiskCopies(request: ApiRequest, id?: string): Promise<DiskCopies> {

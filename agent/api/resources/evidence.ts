@@ -24,7 +24,7 @@ import { type ApiRequest, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { peerNamed } from './backup-schedules.ts';
-import { presentOf } from './copies.ts';
+import { presentOf } from './read-access.ts';
 import { inView } from './in-view.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { SignsOfLife } from '../../../src/interfaces/old-hosts.ts';

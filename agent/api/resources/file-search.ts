@@ -13,7 +13,7 @@ import type { DiskCopies } from '../../../src/interfaces/kept-data.ts';
 import { COPIES_MAX, hasSingleFiles, idOfFolder } from '../../lib/files/disk-copies.ts';
 import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import type { ApiRequest } from '../api.ts';
-import { presentOf } from './copies.ts';
+import { presentOf } from './read-access.ts';
 import { searchWithFolders } from './folder-backups.ts';
 
 type Survey = DiskCopies & { readonly sources: readonly FileSource[] };

@@ -17,7 +17,6 @@ import {
   type FileSource,
   fileSourceResource,
   findFileSource,
-  isForAdmins,
   mayBrowse,
   mustBeAllowedSource,
 } from '../../../src/api/files/file-sources.ts';
@@ -30,7 +29,6 @@ import {
 } from '../../../src/api/files/file-types.ts';
 import { decodeRaw, encodeRaw, rawOf, shownOf, splitPath } from '../../../src/api/files/raw-path.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
-import type { Entry, Grant } from '../../../src/api/people/grant.ts';
 import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -39,7 +37,7 @@ import { bodyUntil } from '../body-until.ts';
 import { download } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { presentOf } from './copies.ts';
+import { grantFor, presentOf } from './read-access.ts';
 import { searchSources, surveySources } from './file-search.ts';
 import { databaseOfTrashed } from '../../../src/data/databases/images/trashed-dump.ts';
 import type { SqlOutcome } from '../../../src/interfaces/image-servers.ts';
@@ -226,14 +224,6 @@ function mustFindWritable(request: ApiRequest): DiskSource {
     throw new PlatformError('invalid_params', 'Backups and the trash are read-only');
   mustNotBeServer(source.app);
   return source;
-}
-
-export function grantFor(request: ApiRequest, source: FileSource): Entry | Grant {
-  if (source.app === null) return { ...request.entry(), needsAdmin: true };
-  return {
-    ...request.grant('operate', source.app.id),
-    ...(isForAdmins(source) && { needsAdmin: true }),
-  };
 }
 
 /** A server's files are consistent only as a whole, and its follower would miss the change. */

@@ -19,7 +19,7 @@ import { type ApiRequest, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { peerNamed } from './backup-schedules.ts';
-import { presentOf } from './copies.ts';
+import { presentOf } from './read-access.ts';
 import { serversOf } from './followers.ts';
 import { mustNotBeCutOff, untilJudged } from './evidence.ts';
 import type { Consent } from '../../../src/api/hosts/evidence.ts';

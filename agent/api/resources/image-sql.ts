@@ -29,8 +29,7 @@ import { downloadOnceReadable } from '../download.ts';
 import { limitBytes } from '../limit-bytes.ts';
 import { withUpload } from '../read-upload.ts';
 import type { Reply } from '../reply.ts';
-import { mustBeReadable, presentOf } from './copies.ts';
-import { grantFor } from './files.ts';
+import { grantFor, mustBeReadable, presentOf } from './read-access.ts';
 import { noteAction } from './noted-actions.ts';
 
 /** A whole copy of a volume. `app` and `name` say which, if that is known. */

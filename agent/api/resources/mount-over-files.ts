@@ -16,7 +16,7 @@ import { listSome } from '../../../src/lib/text/list-some.ts';
 import { visibleText } from '../../../src/lib/text/visible-text.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
 import type { ApiRequest } from '../api.ts';
-import { presentOf } from './copies.ts';
+import { presentOf } from './read-access.ts';
 import { inView } from './in-view.ts';
 import { endedDataOf } from './unkept-data.ts';
 import { mustStrandNoFiles } from '../../../src/outcomes/declared-files.ts';

@@ -1,6 +1,6 @@
 import { PlatformError } from '../../errors.ts';
 import { fillWords, isSealed, markSealed, SEALED_MARK, type Args } from '../../lib/settings/sealed-words.ts';
-import { jsonOrNull } from '../../lib/text/json-or-null.ts';
+import { listedWords } from '../../lib/text/listed-words.ts';
 
 /** `[ -f x ] && run` starts like a JSON array, but does not go on with a list of strings. */
 const SHELL_TEST = /^\s*\[\[?\s(?!\s*"(?:[^"\\]|\\.)*"\s*(?:,|\]\s*$)|\s*\])/;
@@ -21,10 +21,4 @@ export function imageCommand(command: string): string[] {
 export function fillCommand(command: string, args: Args): string {
   const words = isSealed(command) ? listedWords(command.slice(SEALED_MARK.length)) : null;
   return words === null ? command : JSON.stringify(fillWords(markSealed(words), args));
-}
-
-/** Null unless the command is a JSON array of strings. */
-export function listedWords(command: string): string[] | null {
-  const words = jsonOrNull(command);
-  return Array.isArray(words) && words.every((word) => typeof word === 'string') ? words : null;
 }

@@ -1,5 +1,5 @@
 /* Database servers that run from images, as Compose files and the catalogue bring them. Their logins are in the images' usual vars. */
-import { listedWords } from '../../dynos/containers/image-command.ts';
+import { listedWords } from '../text/listed-words.ts';
 import type { ProcessType } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { containerFilesOf } from '../../ledger/containers/container-of.ts';

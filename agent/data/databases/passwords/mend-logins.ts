@@ -2,29 +2,15 @@ import type { DatabaseEngine } from '../../../../src/lib/databases/engines.ts';
 import { createHash } from 'node:crypto';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { AddonId } from '../../../../src/ids.ts';
-import type { AddressHere } from '../address-here.ts';
 import { addonOf, endLogin, existing, makeLogin, rolesOf } from '../postgres/postgres-roles.ts';
 import { PostgresServer } from '../postgres/postgres-server.ts';
 import { databasesOfUsers } from '../redis/redis-databases.ts';
 import { RedisServer } from '../redis/redis-server.ts';
 import { allowUser, disable, keepUsers, usersOf } from '../redis/redis.ts';
-import type { ServerDyno } from '../server-dyno.ts';
+import type { Mending } from './mending-types.ts';
 
 /** With older scripts, a dyno is up slightly before it has set its password. */
 const EARLY_MS = 1_000;
-
-/** The only login that an add-on may have on a server. With `later` and `unknown`, its logins stay as they are. */
-export type Wanted = URL | 'none' | 'later' | 'unknown';
-
-export type Mending = {
-  /** The administrator's. */
-  readonly url: string;
-  readonly here: AddressHere;
-  readonly dyno: ServerDyno;
-  /** Asked just before each change, because a rotation may begin at any time. */
-  readonly wanted: (addon: AddonId) => Wanted;
-  readonly signal: AbortSignal;
-};
 
 const MENDERS: Readonly<Record<DatabaseEngine, (mending: Mending) => Promise<void>>> = {
   postgresql: mendRoles,

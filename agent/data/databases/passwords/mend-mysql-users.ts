@@ -1,7 +1,7 @@
 import { closeSql, loginOf, openSql, toolsIn } from '../mysql/mysql-databases.ts';
 import { MysqlSession } from '../mysql/mysql-session.ts';
 import { addonOf, rolesOf } from '../postgres/postgres-roles.ts';
-import type { Mending } from './mend-logins.ts';
+import type { Mending } from './mending-types.ts';
 
 /** Users are locked instead of dropped, because views and triggers run with their rights. */
 export async function mendMysqlUsers({ url, dyno, wanted, signal }: Mending): Promise<void> {

@@ -42,7 +42,8 @@ import { dynosByApp } from '../../../../src/lib/reports/dynos-by-app.ts';
 import type { AddressHere } from '../address-here.ts';
 import { secretMaker } from '../secret-maker.ts';
 import { PostgresServer } from '../postgres/postgres-server.ts';
-import { endEarlySessions, mendLogins, type Wanted } from './mend-logins.ts';
+import { endEarlySessions, mendLogins } from './mend-logins.ts';
+import type { Wanted } from './mending-types.ts';
 import { startInServer } from '../server-dyno.ts';
 
 const MEND_MS = 120_000;

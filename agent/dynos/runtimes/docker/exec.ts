@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { duplexPair, type Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Container, Exec } from 'dockerode';
-import { listedWords } from '../../../../src/dynos/containers/image-command.ts';
+import { listedWords } from '../../../../src/lib/text/listed-words.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { ExecSession, ExecSpec } from '../../../../src/interfaces/runtime.ts';
 import { isGone } from '../../../lib/docker/docker.ts';

@@ -132,7 +132,7 @@ function mustSuitPlace(copy: CopyResource, place: DatabasePlace, flags: Flags, {
     return;
   const download = `kith backups:download ${copy.id}${copy.type === 'database' ? '' : ' --sql'} -o FILE`;
   throw new CliError(`Cannot load ${copy.id} straight into ${place.app}`, {
-    hint: `Run \`${download}\`, and give that file to \`kith ${topic}:backups:restore\``,
+    hint: `Run \`${download}\`, and then \`kith ${topic}:backups:restore FILE -a ${place.app}\``,
   });
 }
 

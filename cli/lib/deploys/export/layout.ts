@@ -1,5 +1,5 @@
 import type { ExportedApp } from './read-app.ts';
-import { firstWebPort, webPortCount } from './service-ports.ts';
+import { firstWebPort, type WebAddress, webPortCount } from './service-ports.ts';
 
 /** An app's place among the services of compose.yaml. */
 export type Layout = {
@@ -7,8 +7,7 @@ export type Layout = {
   readonly serviceOf: (app: string, type: string) => string | undefined;
   /** Distinguishes the app's files from those of the others. Empty for the app that the user named. */
   readonly suffix: string;
-  /** The first host port of its web containers, and the variable of `.env` that replaces it. */
-  readonly web: { readonly port: number; readonly variable: string };
+  readonly web: WebAddress;
 };
 
 export function layoutOf(app: ExportedApp, apps: readonly ExportedApp[] = [app]): Layout {

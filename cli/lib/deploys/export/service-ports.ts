@@ -2,8 +2,10 @@ import type { PublishedPortResource } from '../../../../src/api/routing/publishe
 import { numbersText } from '../../../../src/ledger/published-ports/port-range.ts';
 import { otherPorts } from '../../../../src/ledger/traffic/web-ports-of.ts';
 import type { TypeImage } from './export-images.ts';
-import type { Layout } from './layout.ts';
 import type { ExportedApp } from './read-app.ts';
+
+/** The first host port of an app's web containers, and the variable of `.env` that replaces it. */
+export type WebAddress = { readonly port: number; readonly variable: string };
 
 type Process = Pick<TypeImage, 'defaults'> & { readonly type: string };
 
@@ -14,7 +16,7 @@ export function servicePorts(
   app: ExportedApp,
   process: Process,
   port: number,
-  web: Layout['web'] = { port: firstWebPort(app), variable: 'WEB_ADDRESS' },
+  web: WebAddress = { port: firstWebPort(app), variable: 'WEB_ADDRESS' },
 ): readonly string[] | undefined {
   const published = app.published
     .filter((each) => isOpened(app, process, each))

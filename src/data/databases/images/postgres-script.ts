@@ -127,7 +127,7 @@ class Script {
     if (/^\\(?!connect |(?:un)?restrict |encoding )/.test(line))
       throw refusal(
         `The dump has the command ${JSON.stringify(line.split(' ')[0])} of psql`,
-        'Run it with `kith pg:psql`',
+        'Run it with `kith pg:psql -a APP -f FILE`',
       );
     return '\n';
   }

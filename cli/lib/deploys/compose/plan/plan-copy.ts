@@ -2,13 +2,13 @@
 import { breaksIsolation } from '../../../../../src/ledger/apps/isolation.ts';
 import { withoutClashes } from '../../copies/copied-setup.ts';
 import { withOwnAddress } from '../../copies/copied-vars.ts';
-import type { Consent } from '../consent.ts';
+import type { PlanOptions } from './plan-project.ts';
 import type { Plan, ServicePlan, Wish } from './plan-types.ts';
 
 const DATABASE_IMAGE =
   /(?:^|[/-])(?:postgres(?:ql)?|postgis|pgvect[\w-]+|timescaledb|mysql|mariadb|percona|redis|valkey|keydb|memcached|mongo(?:db)?|couchdb|clickhouse|influxdb|(?:elastic|open|meili)search)(?:-server)?(?:[:@]|$)/;
 
-export function planAsCopy(
+export function planAsCopy<Consent extends Pick<PlanOptions, 'allows'>>(
   planWith: (consent: Consent) => Plan,
   copy: Plan['copy'],
 ): (consent: Consent) => Plan {
