@@ -146,7 +146,9 @@ export async function startApi(
     },
     imageServers: {
       client: noBackups,
-      dump: () => Readable.from([]),
+      async *dump() {
+        yield await noBackups();
+      },
       dumpCopy: noBackups,
       load: noBackups,
       restore: noBackups,

@@ -74,16 +74,8 @@ async function loadInPlace(load: DatabaseLoad, tools: MysqlTools): Promise<reado
   );
   const before = await readContents(session, database, signal);
   const names = before.tables.map(({ name }) => name);
-  const dumped = await checkDump(unpacked(load.read()), only);
-  if (dumped.tables.length === 0)
-    throw new PlatformError('invalid_params', 'The dump creates no tables', {
-      hint: 'Nothing was changed. Create a dump with `mysqldump DATABASE`',
-    });
-  if (reset === null && !('tables' in only))
-    mustBeMeant(
-      names.filter((name) => !dumped.tables.includes(name)),
-      [],
-    );
+  // Each reading of a copy starts its server again.
+  if (!load.isSelection || 'tables' in only) await mustFit(load, names);
   const isStored = before.objects.some(({ type }) => type === 'TRIGGER' || type === 'FUNCTION');
   if (isStored && (await session.query(DISTRUSTS, signal))[0]?.[0] === '1')
     throw new PlatformError(
@@ -115,6 +107,17 @@ async function loadInPlace(load: DatabaseLoad, tools: MysqlTools): Promise<reado
       cause,
     });
   }
+}
+
+/** Finds what it can before anything changes. */
+async function mustFit({ read, tables, reset }: DatabaseLoad, present: readonly string[]): Promise<void> {
+  const dumped = (await checkDump(unpacked(read()), tables.length > 0 ? { tables } : {})).tables;
+  if (dumped.length === 0)
+    throw new PlatformError('invalid_params', 'The dump creates no tables', {
+      hint: 'Nothing was changed. Create a dump with `mysqldump DATABASE`',
+    });
+  const lacked = present.filter((name) => !dumped.includes(name));
+  if (reset === null && tables.length === 0) mustBeMeant(lacked, []);
 }
 
 /** @param tables null for everything. It takes a new session, because the first may have ended with the server */

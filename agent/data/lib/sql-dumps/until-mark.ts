@@ -1,5 +1,5 @@
 /*
- * Docker drops the rest of a program's output two seconds after its exit, if the reader is slow. So a script that dumps
+ * Docker closes a program's output two seconds after its exit, which can cut it off for a slow reader. So a script that dumps
  * ends with a random mark, and then waits to be stopped.
  */
 
