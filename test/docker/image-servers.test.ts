@@ -103,7 +103,7 @@ describe.each(SERVERS)('$name', ({ name, engine, path, query, more, vars }) => {
         const command = JSON.stringify([...(server?.client ?? []), ...query, text]);
         return (await ash.kith(['ps:exec', '-a', app, '--dyno', server?.dyno ?? '', command])).trim();
       },
-      { withinMs: 20_000 },
+      { withinMs: 120_000 },
     );
   const dump = async (app: string): Promise<string> => {
     const headers = { authorization: `Bearer ${birch.token}` };

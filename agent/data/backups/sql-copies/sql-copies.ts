@@ -37,12 +37,12 @@ export class AgentSqlCopies implements SqlCopies {
 
   async *read(data: StoredData): Chunks {
     const parts = this.#parts;
-    if (data.tag !== 'disk')
-      return yield* readCopy(parts, await this.#sourceOf(data), data.tag === 'copy' ? data.volume : null);
-    const source = await this.#arrived(() =>
-      findFileSource(parts.localPeer.view(), presentOf(parts), data.id),
-    );
-    yield* (await this.#browser.read(source, data.path)).out;
+    if (data.tag === 'disk') {
+      const source = await this.#arrived(() =>
+        findFileSource(parts.localPeer.view(), presentOf(parts), data.id),
+      );
+      yield* (await this.#browser.read(source, data.path)).out;
+    } else yield* readCopy(parts, await this.#sourceOf(data), data.tag === 'copy' ? data.volume : null);
   }
 
   async open(

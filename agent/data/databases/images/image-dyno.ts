@@ -27,7 +27,8 @@ const script = (name: string): string => readScript(import.meta.dirname, name, {
 const SCRIPTS = { mysql: script('mysql.sh'), postgresql: script('postgresql.sh') };
 /** A first start creates the server's files. */
 const START_MS = 120_000;
-const RETRY_MS = 1_000;
+/** Each attempt leaves a line in the app's log. */
+const RETRY_MS = 3_000;
 
 export function clientArgv(
   { engine, port }: ImageServer,

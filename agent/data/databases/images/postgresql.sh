@@ -5,12 +5,16 @@
 unset PGHOSTADDR PGSERVICE
 PGUSER=$(setting POSTGRES_USER || echo postgres)
 PGPASSWORD=$(setting POSTGRES_PASSWORD)
-PGDATABASE=${database:-$(setting POSTGRES_DB || echo "$PGUSER")}
+# The main database may have been dropped.
+PGDATABASE=${database:-template1}
 # At its first start, the image runs a server without a port, and stops it again.
 export PGUSER PGPASSWORD PGDATABASE PGHOST=127.0.0.1 PGPORT="$port"
 
 case $task in
-  shell) exec psql "$@" ;;
+  shell)
+    PGDATABASE=$(setting POSTGRES_DB || echo "$PGUSER")
+    exec psql "$@"
+    ;;
   survey)
     pg_isready --quiet || { echo starting && exit; }
     echo admin
