@@ -193,6 +193,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     localPeer,
     folders,
     onlineBackup: (ref, signal) => onlineBackup({ ...agent, localPeer }, ref, signal),
+    readStill: (ref, reading) => stillTrees.read(ref, reading),
     // A copy right after `kith run` or `kith ps:stop` waits for the dyno's removal instead of failing.
     oneOffWith: (volume, mayWait) => oneOffs.volumeUsers.find(volume, mayWait ? 'command' : 'staying'),
     outwaitJobs: (volumes, say) => oneOffs.volumeUsers.outwait(volumes, agent.stopping, say),
@@ -203,7 +204,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
       orders.filling(volume) !== undefined,
     log: log.child({ component: 'volumes' }),
   });
-  const stillTrees = new AgentStillTrees({
+  const stillTrees: StillTrees = new AgentStillTrees({
     ...agent,
     ...mirroring,
     localPeer,

@@ -19,8 +19,11 @@ export type VolumeStatus = VolumeSize & {
 export interface Volumes {
   /** Resolves once `to` has the volume and has confirmed that in the ledger. `to` becomes its home. */
   move(ref: VolumeRef, to: PeerId): Promise<void>;
-  /** Creates a `.tar.zst` of the volume, which this peer keeps until `drop` is called. */
-  backup(ref: VolumeRef, signal?: AbortSignal): Promise<VolumeBackup>;
+  /**
+   * Creates a `.tar.zst` of the volume, which this peer keeps until `drop` is called.
+   * @param isInUse only pauses its dynos for an instant. The files are then as after a crash. Needs format 24
+   */
+  backup(ref: VolumeRef, signal?: AbortSignal, isInUse?: boolean): Promise<VolumeBackup>;
   /** A consistent tar of a database server's volume. Null unless the server can write one while it runs. */
   onlineTar(ref: VolumeRef, signal: AbortSignal): Promise<AsyncIterable<Uint8Array> | null>;
   /** Stores a backup on `to`. Resolves once it is durable there and recorded in the ledger. */

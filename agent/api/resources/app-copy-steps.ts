@@ -68,7 +68,7 @@ export async function copyRelease(
   return ok(presentRelease(request, request.app(), madeRelease(request.app(), ops)));
 }
 
-/** Takes the files of one instant, as a download does. The original's dynos go on meanwhile. */
+/** Takes the files of one instant. The original's dynos go on meanwhile. */
 export async function copyVolume(
   request: ApiRequest,
   from: { readonly app: string; readonly volume: string },
@@ -79,7 +79,7 @@ export async function copyVolume(
   const owner = request.appNamed(from.app, 'operate');
   const source = mustFindVolume(owner, from.volume);
   mustNotBeLost(request.view(), owner, source);
-  const { archive } = await api.volumes.backup({ app: owner.id, volume: source.id });
+  const { archive } = await api.volumes.backup({ app: owner.id, volume: source.id }, undefined, true);
   try {
     // Another run may have finished meanwhile.
     unfinishedCopy(request);

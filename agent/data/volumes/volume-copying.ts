@@ -17,6 +17,7 @@ import { movedTogether } from '../../../src/data/volumes/move-rules.ts';
 import { choiceRecord } from '../../../src/data/volumes/plan-returns.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { formatSize } from '../../../src/lib/text/format-size.ts';
+import type { StillTrees } from '../../../src/interfaces/still-trees.ts';
 
 /** Generous because the duration of a copy is unpredictable. */
 export const COPY_MS = 6 * 3_600_000;
@@ -32,6 +33,7 @@ export type VolumeCopyingParts = VolumeWorkParts & {
   readonly blobs: Blobs;
   /** A consistent tar archive that needs no hold. Null if the volume's dynos cannot make one. */
   readonly onlineBackup: (ref: VolumeRef, signal: AbortSignal) => Promise<AsyncIterable<Uint8Array> | null>;
+  readonly readStill: StillTrees['read'];
   readonly replicas: Pick<Replicas, 'switchTo'>;
   readonly send: (to: PeerId, request: Delivery) => Promise<unknown>;
 };
@@ -86,6 +88,31 @@ export class VolumeCopying {
     return this.#work.alone(ref, 'backup', () => {
       this.#backups.set(ref.volume, new AbortController());
       return this.#backUp(ref).finally(() => this.#backups.delete(ref.volume));
+    });
+  }
+
+  /** Packs one instant, while the volume's dynos go on. */
+  backupInUse(ref: VolumeRef): Promise<VolumeBackup> {
+    return this.#work.alone(ref, 'backup in use', async () => {
+      const { stillTar } = await import('./still-tar.ts');
+      const attempts: BlobId[] = [];
+      let kept: BlobId | undefined;
+      try {
+        const { result } = await this.#parts.readStill(ref, {
+          signal: AbortSignal.any([this.#parts.closing, AbortSignal.timeout(COPY_MS)]),
+          since: () => null,
+          work: async (tree) => {
+            for (const spoiled of attempts.splice(0)) await this.drop(spoiled);
+            const stored = await this.#storeTar(ref.volume, stillTar(tree), 'disk');
+            attempts.push(stored.archive);
+            return stored;
+          },
+        });
+        kept = result.archive;
+        return result;
+      } finally {
+        for (const archive of attempts) if (archive !== kept) await this.drop(archive);
+      }
     });
   }
 

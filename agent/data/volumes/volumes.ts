@@ -69,7 +69,7 @@ const archive = blobIdShape;
 const peer = idShape<PeerId>();
 const requestShape = z.discriminatedUnion('do', [
   z.object({ do: z.literal('move'), ...ref, to: peer }),
-  z.object({ do: z.literal('backup'), ...ref }),
+  z.object({ do: z.literal('backup'), ...ref, isInUse: z.boolean().optional() }),
   z.object({ do: z.literal('cancel'), ...ref }),
   z.object({ do: z.literal('store'), ...ref, to: peer, isForPoint: z.boolean().optional() }),
   z.object({ do: z.literal('keep'), ...ref, archive }),
@@ -152,15 +152,24 @@ export class AgentVolumes implements Volumes {
     return this.#work.busy.has(volume);
   }
 
-  async backup({ app, volume }: VolumeRef, cancelled = new AbortController().signal): Promise<VolumeBackup> {
+  async backup(
+    { app, volume }: VolumeRef,
+    cancelled = new AbortController().signal,
+    isInUse = false,
+  ): Promise<VolumeBackup> {
     const owner = this.#owner({ app, volume });
     cancelled.throwIfAborted();
     using _ = addAbortListener(cancelled, () => {
       if (owner === null) this.#copying.cancelBackup(volume);
       else this.#ask(owner, { do: 'cancel', app, volume }, STATUS_MS, anyReply).catch(() => undefined);
     });
-    if (owner === null) return this.#copying.backup({ app, volume });
-    const made = await this.#ask(owner, { do: 'backup', app, volume }, COPY_MS, backupShape);
+    if (owner === null) return this.#copying[isInUse ? 'backupInUse' : 'backup']({ app, volume });
+    const made = await this.#ask(
+      owner,
+      { do: 'backup', app, volume, ...(isInUse && { isInUse }) },
+      COPY_MS,
+      backupShape,
+    );
     const signal = AbortSignal.any([this.#parts.closing, cancelled, AbortSignal.timeout(COPY_MS)]);
     try {
       await this.#parts.blobs.fetch(made.archive, [owner], signal, 'all');
@@ -236,7 +245,7 @@ export class AgentVolumes implements Volumes {
       case 'move':
         return this.#copying.moveForUser({ app, volume }, asked.to);
       case 'backup':
-        return this.#backUpFor(from, { app, volume });
+        return this.#backUpFor(from, { app, volume }, asked.isInUse === true);
       case 'cancel':
         return this.#copying.cancelBackup(volume);
       case 'store':
@@ -254,9 +263,9 @@ export class AgentVolumes implements Volumes {
     }
   }
 
-  async #backUpFor(asker: PeerId, volume: VolumeRef): Promise<VolumeBackup> {
+  async #backUpFor(asker: PeerId, volume: VolumeRef, isInUse: boolean): Promise<VolumeBackup> {
     const { localPeer, blobs, tasks, closing } = this.#parts;
-    const made = await this.#copying.backup(volume);
+    const made = await this.#copying[isInUse ? 'backupInUse' : 'backup'](volume);
     const isOver = (): boolean =>
       !blobs.has(made.archive) ||
       localPeer.peers().some((each) => each.peer === asker && ['down', 'gone'].includes(each.verdict));
