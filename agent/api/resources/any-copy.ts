@@ -14,15 +14,8 @@ import type { BackupId } from '../../../src/ids.ts';
 import type { Copy, PointCopy } from '../../../src/ledger/backups/copy-types.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import { route } from '../router.ts';
-import {
-  downloadCopy,
-  findCopy,
-  mustFindCopy,
-  partOf,
-  presentOf,
-  type Restore,
-  restoreCopy,
-} from './copies.ts';
+import { downloadCopy, findCopy, mustFindCopy, partOf, type Restore, restoreCopy } from './copies.ts';
+import { presentOf } from './read-access.ts';
 import { downloadDiskCopy, restoreDiskCopy, visibleDiskCopies } from './disk-copies.ts';
 import { visibleTrash } from '../../../src/api/data/app-trash.ts';
 import { appsThenNewest } from '../../../src/api/data/copy-order.ts';
