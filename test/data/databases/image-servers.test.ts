@@ -1,7 +1,11 @@
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { describe, expect, test } from 'vitest';
-import { pairDatabases, planRestore } from '../../../src/data/databases/images/plan-sql-restore.ts';
+import {
+  mustKnowDatabase,
+  pairDatabases,
+  planRestore,
+} from '../../../src/data/databases/images/plan-sql-restore.ts';
 import { fitScript } from '../../../src/data/databases/images/postgres-script.ts';
 import { databaseOfTrashed, trashedDumpName } from '../../../src/data/databases/images/trashed-dump.ts';
 import { untilMark } from '../../../agent/data/lib/sql-dumps/until-mark.ts';
@@ -159,6 +163,22 @@ describe('a script of pg_dump', () => {
     await expect(fit(dump, ['post'])).rejects.toThrow('rows of "post"');
   });
 
+  test('sets only the sequences that the restored tables own', async () => {
+    const setval = "SELECT pg_catalog.setval('tenant.posts_id_seq', 7, true);\n";
+    expect(await fit(dumpOf(ROWS + setval), ['posts'])).toMatch(
+      /setval\(objid, 7, true\).*to_regclass\('tenant.posts_id_seq'\).*IN \('public.posts'::regclass\)/,
+    );
+  });
+
+  test.each([
+    [FUNCTION, false],
+    [ROWS, true],
+  ])('tells whether it has rows (%#)', async (body, hasRows) => {
+    const contents = { tables: new Set<string>(), hasRows: false };
+    await text(Readable.from(fitScript(Readable.from([Buffer.from(dumpOf(body))]), null, contents)));
+    expect(contents.hasRows).toBe(hasRows);
+  });
+
   test.each([
     [dumpOf(ROWS).slice(0, 70), 'cut off'],
     [dumpOf('\\connect a\n\\connect b\n'), 'several databases'],
@@ -175,4 +195,11 @@ test('a dump without its final mark does not count as complete', async () => {
     (await untilMark(Readable.from(chunks.map((each) => Buffer.from(each))), 'MARK').next()).value;
   expect(String(await read('rowsMA', 'RK'))).toBe('rows');
   expect(await read('rows')).toBeNull();
+});
+
+test('a single table comes only from a database that is known', () => {
+  expect(() => mustKnowDatabase(['a', 'b'], null)).toThrow('it has a, b');
+  expect(() => mustKnowDatabase(['a', 'b'], 'postgres')).toThrow('it has a, b');
+  expect(() => mustKnowDatabase(['a', 'b'], 'b')).not.toThrow();
+  expect(() => mustKnowDatabase(['a'], null)).not.toThrow();
 });

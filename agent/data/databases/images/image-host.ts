@@ -3,6 +3,7 @@ import { Readable } from 'node:stream';
 import {
   FILES_HINT,
   mustHaveEngine,
+  mustKnowDatabase,
   pairDatabases,
   passwordWarning,
 } from '../../../../src/data/databases/images/plan-sql-restore.ts';
@@ -103,12 +104,14 @@ export class ImageHost {
       mustHaveEngine(app, server, opened.engine);
       found = await opened.inspect(server.login);
     } catch (error) {
-      if (!(error instanceof PlatformError) || error.code !== 'precondition_failed') throw error;
+      if (!(error instanceof PlatformError)) throw error;
+      if (!['precondition_failed', 'no_capacity'].includes(error.code)) throw error;
       // The way back from an upgrade that left the server down.
       if (triesLogin && !dyno.isWanted) return { isLoaded: false, warnings: [passwordWarning(app)] };
       return withFilesHint(error);
     }
     if (triesLogin && found.acceptsLogin) return NOT_LOADED;
+    if (tables.length > 0) mustKnowDatabase(found.databases, restore.database ?? server.login.database);
     const survey = await running();
     const pairs = pairDatabases({
       copied: found.databases,

@@ -3,6 +3,7 @@
  * (image-host.ts), which has the image and the trash.
  */
 import { isAlive } from '../../../../src/api/survival/live-copy.ts';
+import { passwordWarning } from '../../../../src/data/databases/images/plan-sql-restore.ts';
 import type { PeerId } from '../../../../src/ids.ts';
 import type {
   ImageServers,
@@ -86,10 +87,14 @@ export class AgentImageServers implements ImageServers {
   async #change(request: Exclude<ImageRequest, { do: 'dump' }>): Promise<SqlOutcome> {
     const { localPeer, mesh, closing } = this.#parts;
     const { ImageDyno } = await import('./image-dyno.ts');
-    const { volume } = new ImageDyno(localPeer, request.server, closing).server;
+    const { app, server } = new ImageDyno(localPeer, request.server, closing);
+    const { volume } = server;
     const peer: PeerId = volume === null ? localPeer.self : writerOf(volume);
     if (peer === localPeer.self)
       return outcomeReply.parse((await (await this.#here()).answer(request)).reply);
+    // During an upgrade, an app's own archive must still restore.
+    if (request.do === 'restore' && request.triesLogin && localPeer.view().format < FORMAT_WITH_IMAGE_SQL)
+      return { isLoaded: false, warnings: [passwordWarning(app)] };
     mustHaveFormat(localPeer.view(), FORMAT_WITH_IMAGE_SQL, 'load SQL into a server on another host');
     const options = { withinMs: WORK_MS, signal: AbortSignal.any([closing]), host: mesh.nameOf(peer) };
     return outcomeReply.parse(await askPeer(mesh, peer, imageService, request, options));

@@ -111,13 +111,14 @@ async function loadInPlace(load: DatabaseLoad, tools: MysqlTools): Promise<reado
 
 /** Finds what it can before anything changes. */
 async function mustFit({ read, tables, reset }: DatabaseLoad, present: readonly string[]): Promise<void> {
-  const dumped = (await checkDump(unpacked(read()), tables.length > 0 ? { tables } : {})).tables;
+  const { tables: dumped, hasRows } = await checkDump(unpacked(read()), tables.length > 0 ? { tables } : {});
   if (dumped.length === 0)
     throw new PlatformError('invalid_params', 'The dump creates no tables', {
       hint: 'Nothing was changed. Create a dump with `mysqldump DATABASE`',
     });
   const lacked = present.filter((name) => !dumped.includes(name));
-  if (reset === null && tables.length === 0) mustBeMeant(lacked, []);
+  const emptied = hasRows ? [] : present.filter((name) => dumped.includes(name));
+  if (reset !== true) mustBeMeant(reset === null && tables.length === 0 ? lacked : [], emptied);
 }
 
 /** @param tables null for everything. It takes a new session, because the first may have ended with the server */

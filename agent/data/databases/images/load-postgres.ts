@@ -41,9 +41,14 @@ export async function loadPostgres(load: DatabaseLoad): Promise<readonly string[
   await load.save();
   const first = isWhole ? OWNER + BEFORE : rowsOf === null ? OWNER : NO_TRIGGERS;
   async function* script(): AsyncGenerator<Uint8Array> {
-    const created = new Set<string>();
-    yield* fitScript(await plainSql(load), rowsOf, created);
-    const lacked = isWhole && load.reset === null ? present.filter((name) => !created.has(name)) : [];
+    const contents = { tables: new Set<string>(), hasRows: false };
+    yield* fitScript(await plainSql(load), rowsOf, contents);
+    const guarded = isWhole && load.reset === null ? present : [];
+    if (guarded.length > 0 && !contents.hasRows)
+      throw new PlatformError('invalid_params', 'The dump has no rows, so it would empty all tables', {
+        hint: 'Nothing was changed. Dump again without `--schema-only`, or add --reset to empty them',
+      });
+    const lacked = guarded.filter((name) => !contents.tables.has(name));
     if (lacked.length > 0)
       throw new PlatformError(
         'invalid_params',

@@ -110,7 +110,8 @@ async function copyDatabase(
 async function copyVolume(move: Move, { name, open }: SourceVolume, update: UpdateProgress): Promise<string> {
   await using archive = await spool(open, update);
   await prepareOverwrite(move, name);
-  await move.context.api.upload(`${volumesPath(move.state.name, name)}/restore`, archive, COPY_MS);
+  // The app has the source's vars, so a database server's files suit it.
+  await move.context.api.upload(`${volumesPath(move.state.name, name)}/restore?files=true`, archive, COPY_MS);
   return formatSize(archive.bytes);
 }
 

@@ -73,6 +73,18 @@ export function mustHaveEngine(app: App, server: ImageServer, engine: ImageEngin
   );
 }
 
+/** Several databases may have a table of the same name. */
+export function mustKnowDatabase(copied: readonly string[], main: string | null): void {
+  if (copied.length <= 1 || (main !== null && copied.includes(main))) return;
+  throw new PlatformError(
+    'invalid_params',
+    `Cannot tell which of the backup's databases has the table: it has ${copied.join(', ')}. Nothing was changed`,
+    {
+      hint: 'Get one with `kith backups:download ID --sql --database NAME`, and load the table from that file',
+    },
+  );
+}
+
 export type DatabaseNames = {
   /** Those of the copy that have tables, and its main one if that is known. */
   readonly copied: readonly string[];

@@ -3,10 +3,13 @@ import { PlatformError } from '../../../errors.ts';
 
 type Statement = 'kept' | 'dropped' | 'copy' | 'dropped-copy';
 
+/** What a dump has shown so far. Its tables are `SCHEMA.TABLE`. */
+export type ScriptContents = { readonly tables: Set<string>; hasRows: boolean };
+
 const NAME = String.raw`(?:"(?:[^"]|"")+"|[^\s".(]+)`;
 const COPY = new RegExp(String.raw`^COPY ((?:(${NAME})\.)?(${NAME})) .*FROM stdin;`, 'i');
 const CREATE = new RegExp(String.raw`^CREATE (?:UNLOGGED )?TABLE (?:(${NAME})\.)?(${NAME})`);
-const SETVAL = /^SELECT pg_catalog\.setval\('(?:[^'.]+\.)?"?([^']+)_seq"?'/;
+const SETVAL = /^SELECT pg_catalog\.setval\(('(?:[^']|'')+'), (-?\d+, (?:true|false))\);\s*$/;
 /** Accounts, rights and the database itself belong to the target. Newer settings would fail on an older server. */
 const NOT_LOADED =
   /^(?:GRANT|REVOKE|BEGIN;|COMMIT;|ALTER DEFAULT PRIVILEGES|(?:RE)?SET SESSION AUTHORIZATION|SET transaction_timeout|(?:CREATE|ALTER|DROP|COMMENT ON) (?:DATABASE|ROLE|USER(?! MAPPING)|SUBSCRIPTION)\b|CREATE SCHEMA public;|ALTER .* OWNER TO .*;\s*$)/;
@@ -19,15 +22,15 @@ const NEWLINE = 0x0a;
 
 /**
  * @param rowsOf replaces only the rows of these tables, which must exist. Null loads everything
- * @param created receives each table that the dump creates, as `SCHEMA.TABLE`
+ * @param contents is filled while the dump passes
  * @throws PlatformError `invalid_params`, possibly at the very end
  */
 export async function* fitScript(
   dump: AsyncIterable<Uint8Array>,
   rowsOf: readonly string[] | null,
-  created: Set<string> = new Set(),
+  contents: ScriptContents = { tables: new Set(), hasRows: false },
 ): AsyncGenerator<Buffer> {
-  const script = new Script(rowsOf, created);
+  const script = new Script(rowsOf, contents);
   let held: Buffer[] = [];
   let heldBytes = 0;
   for await (const bytes of dump) {
@@ -48,8 +51,9 @@ export async function* fitScript(
 
 class Script {
   readonly #rowsOf: readonly string[] | null;
-  readonly #created: Set<string>;
-  readonly #filled = new Set<string>();
+  readonly #contents: ScriptContents;
+  /** The SQL name of each table of `#rowsOf` whose rows have come. */
+  readonly #filled = new Map<string, string>();
   #statement: Statement | null = null;
   /** What ends the quote or comment that is open. */
   #closer: string | null = null;
@@ -58,8 +62,8 @@ class Script {
   #hasCreated = false;
   #isComplete = false;
 
-  constructor(rowsOf: readonly string[] | null, created: Set<string>) {
-    this.#created = created;
+  constructor(rowsOf: readonly string[] | null, contents: ScriptContents) {
+    this.#contents = contents;
     this.#rowsOf = rowsOf;
   }
 
@@ -103,7 +107,10 @@ class Script {
       if (!this.#hasHeader) throw notADump();
       this.#isComplete = false;
       const copy = COPY.exec(line);
+      this.#contents.hasRows ||= copy !== null || line.startsWith('INSERT INTO ');
       if (copy !== null) return this.#copy(line, copy);
+      const setval = this.#rowsOf && SETVAL.exec(line);
+      if (setval !== null) return this.#ownSequence(setval);
       this.#statement = this.#keeps(line) ? 'kept' : 'dropped';
     }
     const isKept = this.#statement === 'kept';
@@ -132,14 +139,14 @@ class Script {
     return '\n';
   }
 
-  #copy(line: string, [, target, schema = 'public', table = '']: RegExpExecArray): string {
+  #copy(line: string, [, target = '', schema = 'public', table = '']: RegExpExecArray): string {
     const names = [unquoted(table), `${unquoted(schema)}.${unquoted(table)}`];
     const wanted = this.#rowsOf?.find(
       (name) => names.includes(name) && (name.includes('.') || schema === 'public'),
     );
     this.#statement = this.#rowsOf === null || wanted !== undefined ? 'copy' : 'dropped-copy';
     if (wanted === undefined) return this.#statement === 'copy' ? line : '\n';
-    this.#filled.add(wanted);
+    this.#filled.set(wanted, target);
     return `DELETE FROM ONLY ${target}; ${line}`;
   }
 
@@ -147,14 +154,18 @@ class Script {
     if (/^(?:ROLLBACK|ABORT)\b/i.test(line)) throw notADump();
     if (NOT_LOADED.test(line)) return false;
     const [, schema = 'public', table] = CREATE.exec(line) ?? [];
-    if (table !== undefined) this.#created.add(`${unquoted(schema)}.${unquoted(table)}`);
+    if (table !== undefined) this.#contents.tables.add(`${unquoted(schema)}.${unquoted(table)}`);
     this.#hasCreated ||= line.startsWith('CREATE ');
     if (this.#rowsOf === null) return this.#hasCreated || !CLEANS.test(line);
-    const sequence = unquoted(SETVAL.exec(line)?.[1] ?? '');
-    return (
-      line.startsWith('SET ') ||
-      this.#rowsOf.some((name) => sequence.replace(/_[^_]+$/, '') === name.split('.').at(-1))
-    );
+    return line.startsWith('SET ');
+  }
+
+  /** Only the server knows which sequences belong to the restored tables. pg_dump sets them after all rows. */
+  #ownSequence([, sequence, state]: RegExpExecArray): string {
+    const tables = [...this.#filled.values()].map((name) => `'${name.replaceAll("'", "''")}'::regclass`);
+    if (tables.length === 0) return '\n';
+    const isOwned = `classid = 'pg_class'::regclass AND deptype IN ('a', 'i') AND refobjid IN (${tables.join(', ')})`;
+    return `SELECT setval(objid, ${state}) FROM pg_depend WHERE objid = to_regclass(${sequence}) AND ${isOwned};\n`;
   }
 
   /** Follows quotes and comments, because a function's body can have any line. */

@@ -30,6 +30,7 @@ export type DumpReport = {
   readonly views: readonly string[];
   /** The tables that get rows, but that the dump does not create. */
   readonly filled: readonly string[];
+  readonly hasRows: boolean;
   /** What was adapted or left out, if the user may notice it. */
   readonly warnings: readonly string[];
 };
@@ -66,6 +67,7 @@ export class DumpEditor {
   readonly #views = new Set<string>();
   readonly #objects = new Set<string>();
   readonly #filled = new Set<string>();
+  #hasRows = false;
   readonly #warnings = new Set<string>();
   /** Those that statements use. */
   readonly #databases = new Set<string>();
@@ -110,6 +112,7 @@ export class DumpEditor {
     const read = (to: number): Statement => new Statement(bytes.toString('latin1', 0, to), this.hasEscapes);
     const head = read(Math.min(end, HEAD_BYTES));
     const hasRows = ['INSERT', 'REPLACE'].includes(head.key(0));
+    this.#hasRows ||= hasRows;
     if (!hasRows && !isWhole)
       throw refusal(
         `The statement at line ${line} has more than ${HELD_BYTES_MAX / 2 ** 20} MiB, and is not an INSERT`,
@@ -160,7 +163,7 @@ export class DumpEditor {
 
   report(): DumpReport {
     const [tables, views, filled] = [[...this.#tables], [...this.#views], [...this.#filled]];
-    return { tables, views, filled, warnings: [...this.#warnings] };
+    return { tables, views, filled, hasRows: this.#hasRows, warnings: [...this.#warnings] };
   }
 
   #noteDatabase({ verb, kind, named }: Subject): void {

@@ -126,7 +126,7 @@ function copy({ context, options, plan }: Comparison, home: Home): Change {
       ? 'folders for the volumes inside it'
       : `a copy of ${shownPath(seed)} (${formatSize(bytes)})`;
   const apply = async (): Promise<void> => {
-    const url = `${await whenReady(context, home)}/restore`;
+    const url = `${await whenReady(context, home)}/restore?files=true`;
     await withArchive(entries, createZstdCompress(), (file) =>
       api.upload(url, { source: () => createReadStream(file), bytes: statSync(file).size }, COPY_MS),
     );
