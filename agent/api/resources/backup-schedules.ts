@@ -124,6 +124,10 @@ async function set(request: ApiRequest, asked: Asked): Promise<Reply<BackupSched
   };
   const { schedule: chosen, notes } = await chooseEngine(request, plain, asked.engine);
   const { schedule, deleted } = shortenedRetention(request.view(), chosen, Date.now());
+  if (deleted !== null && asked.keeps_backups === true)
+    throw new PlatformError('conflict', `With this schedule, the ${deleted}`, {
+      hint: 'Nothing was changed. Keep more backups, or make the change with `backups:schedule`',
+    });
   await request.command({ type: 'backup.schedule', schedule });
   if (before !== undefined) backups.release(before);
   const versions = isVersioned

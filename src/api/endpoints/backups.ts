@@ -57,6 +57,8 @@ const schedule = z.object({
   /** The default of `time_zone`, which is otherwise UTC. */
   default_time_zone: label(100).optional(),
   keep: clearable(z.number().int().min(1).max(1_000)),
+  /** With true, a change that would delete backups is refused. */
+  keeps_backups: z.boolean().optional(),
   passphrase: clearable(passphraseShape),
   engine: clearable(z.enum(['restic', 'archive', 'auto'])),
   without: clearable(z.array(z.object({ app: label(200), name: label(300) })).max(100)),

@@ -151,6 +151,7 @@ function backupPart(backup: Backup, secrets: Secrets): Part {
         cron: at,
         time_zone,
         keep,
+        keeps_backups: true,
         engine: engine ?? 'auto',
         passphrase: present === undefined && target.type !== 'peer' ? secrets.passphrase : undefined,
       });

@@ -1,8 +1,11 @@
+import { dequal } from 'dequal';
 import { portNumbers } from '../../api/routing/published-port-text.ts';
-import { AS_APP } from '../../ledger/published-ports/published-types.ts';
+import { PlatformError } from '../../errors.ts';
+import { AS_APP, EVERYONE } from '../../ledger/published-ports/published-types.ts';
 import { LOCKED_LOGIN } from '../../ledger/traffic/locked-login.ts';
 import { parseDuration } from '../../lib/text/duration.ts';
 import { shellQuote } from '../../lib/text/shell-quote.ts';
+import { isPreviousApi } from '../../previous-release.ts';
 import { appPath, kithPath } from './api-calls.ts';
 import { isLoginRule, type KithFields } from './kith-fields.ts';
 import type { Part, Secrets } from './setup-types.ts';
@@ -116,16 +119,29 @@ function* portParts({ internal_ports = {}, published_ports = [], names }: KithFi
       removal: `ports:close ${type}`,
       set: ({ api, app }) => api.post(`${kithPath(app)}/ports`, { type, number }),
     };
-  for (const { type, port: spec, allow = AS_APP, proxy_protocol = false } of published_ports) {
+  for (const { type, port: spec, allow, proxy_protocol = false } of published_ports) {
     const value = { type, ...portNumbers(spec), allow, proxy_protocol };
     yield {
       key: `published port:${value.port}/${value.protocol}`,
       title: `published port ${value.port}/${value.protocol}`,
       value,
-      shown: `${type} ${spec}, allow=${allow}${proxy_protocol ? ', PROXY protocol' : ''}`,
+      shown: `${type} ${spec}${allow === undefined ? '' : `, allow=${allow}`}${proxy_protocol ? ', PROXY protocol' : ''}`,
       consent: 'ports',
       removal: `ports:unpublish ${value.port}/${value.protocol}`,
-      set: ({ api, app }) => api.post(`${kithPath(app)}/published-ports`, value),
+      // A limit that the file lacks stays.
+      isMet(present) {
+        const found = present as typeof value | undefined;
+        return (
+          dequal({ ...found, allow }, value) && (allow === undefined || allow === (found?.allow ?? AS_APP))
+        );
+      },
+      async set({ api, app }) {
+        if (allow !== EVERYONE && isPreviousApi(await api.get('/kith/cluster')))
+          throw new PlatformError('conflict', "This host's Kith would open the port to everyone", {
+            hint: 'Upgrade the cluster first',
+          });
+        return api.post(`${kithPath(app)}/published-ports`, value);
+      },
     };
   }
   if (names === undefined) return;

@@ -4,12 +4,15 @@ import { withoutEmpty } from './read-kith.ts';
 const SECRET_NAME = /PASS|PWD|SECRET|TOKEN|KEY|SALT|CREDENTIAL/i;
 /** Shorter values, such as "true", occur by chance. */
 const SECRET_CHARS_MIN = 6;
-/** A password in a URL, a named secret, or a login header. A value that starts with $ is a config var. */
+/** A password in a URL, a named secret, a login header, or a common client's flag. A value that starts with $ is a config var. */
 const WRITTEN_SECRETS = [
   /:\/\/[^\s/:@]{0,200}:[^\s/@$][^\s/@]{0,500}@/,
-  /(?:pass(?:word|wd)?|secret|token|key)(?:=|\\?":\\?")[\\"']{0,2}[^\s$"'\\/]/i,
+  /(?:pass(?:word|wd)?|pwd|secret|token|key)(?:=|\\?":\\?")[\\"']{0,2}[^\s$"'\\/]/i,
   /--?[\w-]{0,30}(?:pass(?:word)?|secret|token)(?: |",")[\\"']{0,2}[^\s$"'\\/-]/i,
-  /(?:authorization|cookie)(?:": ?"|: ?)(?!(?:\w+ )?\$)\S/i,
+  /(?:authorization|cookie|-(?:key|token|secret))(?:": ?"|: ?)(?!(?:\w+ )?\$)\S/i,
+  /\b(?:mysql|mariadb).{0,500}[ "]-p[\\"']{0,2}[^\s$"'\\]/,
+  /\bredis-cli.{0,500} -a [\\"']{0,2}[^\s$"'\\]/,
+  /\bcurl\b.{0,500} (?:-u|--user) [^\s:]{1,200}:[^\s$]/,
 ];
 
 export type HasSecret = (value: unknown) => boolean;

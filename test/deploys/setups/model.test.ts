@@ -159,6 +159,12 @@ test.each([
   [{ headers: { Authorization: 'Basic abc' } }, true],
   ['curl -H "Authorization: Bearer $API_TOKEN" "https://example.com/?key=$KEY"', false],
   ['rake production --password-file /run/pass', false],
+  ['mysqldump -uroot -pHunter22 shop', true],
+  ['mysqldump -uroot -p"$DB_PASSWORD" --port 1 shop', false],
+  ['MYSQL_PWD=Hunter22 mysqldump', true],
+  ['curl -u ada:Hunter22 example.com', true],
+  ['curl -H "X-Api-Key: Hunter22" example.com', true],
+  ['redis-cli -a Hunter22 ping', true],
 ])('finds a secret in %j: %s', (value, expected) => {
   const config = { API_TOKEN: 'opensesame', MODE: 'production', DATABASE_URL: 'postgres://u:dbword9@h/d' };
   expect(secretFinder(config)(value)).toBe(expected);
@@ -183,4 +189,12 @@ test("a description keeps the file's add-ons and defaults, and adds the others",
     env: { A: 'one', B: { required: true } },
     addons: ['heroku-postgresql', { plan: 'kith-postgresql:basic', as: 'REPORTS' }],
   });
+});
+
+test("a port keeps a limit that the file lacks, and takes the file's own", () => {
+  const [open, limited] = [{}, { allow: 'home' }].map((more) => ({
+    published_ports: [{ type: 'web', port: 53, ...more }],
+  })) as [object, object];
+  expect(compared(open, limited).titles).toEqual([]);
+  expect(compared(limited, open).titles).toHaveLength(1);
 });

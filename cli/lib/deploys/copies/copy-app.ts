@@ -175,6 +175,9 @@ async function copyRelease(context: Context, pair: Pair, runsCommand: boolean): 
     { kith: copied.kith, formation: Object.fromEntries(formation) },
     secrets,
   );
+  // An app that was never scaled would start at its next release.
+  const updates = (await api.get(`/apps/${name}/formation`)).map(({ type }) => ({ type, quantity: 0 }));
+  if (updates.length > 0) await api.patch(`/apps/${name}/formation`, { updates });
 }
 
 async function neverStarted({ api }: Context, pairs: readonly Pair[]): Promise<boolean> {

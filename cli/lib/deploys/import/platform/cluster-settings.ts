@@ -4,6 +4,7 @@ import { readKithFields, type KithFields } from '../../../../../src/deploys/setu
 import { readKith, readSecrets } from '../../../../../src/deploys/setups/read-kith.ts';
 import type { SetupReader } from '../../../../../src/deploys/setups/setup-types.ts';
 import { orAbsent } from '../../../api/or-absent.ts';
+import { NO_LAYOUT } from '../../../../../src/ledger/apps/layout.ts';
 import { CliError } from '../../../line/cli-error.ts';
 import type { SourceApp } from '../source.ts';
 import type { PlatformApi } from './platform-api.ts';
@@ -41,7 +42,8 @@ export async function clusterSettings(api: PlatformApi, app: string): Promise<Se
         ),
         checks,
         autosleep,
-        layout,
+        // A path that was cleared at the source is cleared here too.
+        layout: layout && { ...NO_LAYOUT, watch: [], ...layout },
       },
       singletons: formation.filter(({ singleton }) => singleton === true).map(({ type }) => type),
       secrets: await readSecrets(reader, app, kith),
