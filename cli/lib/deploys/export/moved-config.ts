@@ -21,7 +21,7 @@ type MovedUrl = {
 };
 
 const INTERNAL_ADDRESS = new RegExp(`${INTERNAL_HOST}:\\d+`, 'g');
-const ORIGIN = /\bhttps?:\/\/([\w.-]+)(?::\d+)?/g;
+const ORIGIN = /\bhttps?:\/\/([\w.-]+)(?::(\d+))?/g;
 
 /** An app's config vars as config.yaml has them, with the addresses that databases and apps have in the export. */
 export function movedConfig(project: Project, self: Member): ConfigVars {
@@ -36,7 +36,9 @@ export function movedConfig(project: Project, self: Member): ConfigVars {
     const moved = urls
       .reduce((text, { url, now }) => text.replaceAll(url.href, now), value)
       .replaceAll(INTERNAL_ADDRESS, (address) => ports.get(address) ?? address);
-    return literal(moved).replaceAll(ORIGIN, (origin, host: string) => origins.get(host) ?? origin);
+    return literal(moved).replaceAll(ORIGIN, (origin, host: string, port?: string) =>
+      isPublished(project, Number(port)) ? origin : (origins.get(host) ?? origin),
+    );
   };
   const platform = {
     ...Object.fromEntries(
@@ -74,6 +76,13 @@ function webOrigins(member: Member): readonly (readonly [string, string])[] {
   return [...domains.map(({ hostname }) => hostname), `${name}.localhost`, `${name}.local`]
     .filter((host) => !domains.some(({ kind, hostname }) => kind === 'custom' && hostname === host))
     .map((host) => [host, now]);
+}
+
+/** Such a port leads to another listener than the web port. */
+function isPublished({ members }: Project, number: number): boolean {
+  return members.some(({ app }) =>
+    app.published.some(({ port, count }) => number >= port && number < port + count),
+  );
 }
 
 function internalPorts({ members }: Project): ReadonlyMap<string, string> {

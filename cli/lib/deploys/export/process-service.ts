@@ -10,6 +10,7 @@ import { fillWords, type Args } from '../../../../src/lib/settings/sealed-words.
 import { DYNO_UID, isRootUser } from '../../../../src/dynos/containers/users.ts';
 import { MEMORY_VARIABLE } from '../../../../src/dyno-sizes.ts';
 import { EXIT_TIMEOUT_MS } from '../../../../src/dynos/life/timeouts.ts';
+import { networkModeOf } from '../../../../src/ledger/containers/network-mode.ts';
 import { literal } from './compose-text.ts';
 import type { TypeImage } from './export-images.ts';
 import { healthCheckOf } from './health-check.ts';
@@ -77,8 +78,9 @@ export function processService(app: ExportedApp, process: Process, layout: Layou
 
 export function portOfProcess(app: ExportedApp, process: Process): number {
   const named = app.names.services.find(({ type }) => type === process.type);
-  // On Kith, port 80 of a service name leads to $PORT.
-  return fixedPort(app, process) ?? (named === undefined ? ANY_PORT : (named.ports[0] ?? HTTP_PORT));
+  // On Kith, port 80 of a service name leads to $PORT. In the host's network, only root could open that port.
+  const isOwn = networkModeOf(settingsOf(app, process)).tag !== 'host';
+  return fixedPort(app, process) ?? named?.ports[0] ?? (named !== undefined && isOwn ? HTTP_PORT : ANY_PORT);
 }
 
 function fixedPort(app: ExportedApp, process: Process): number | null {

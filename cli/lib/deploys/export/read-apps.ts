@@ -1,6 +1,7 @@
 import { privilegesOf } from '../../../../src/ledger/containers/privileges.ts';
 import { MARKER_VAR } from '../../../../src/lib/settings/compose-marker.ts';
 import type { Client } from '../../api/client.ts';
+import { orAbsent } from '../../api/or-absent.ts';
 import { ApiError, CliError, UnreachableError, UsageError } from '../../line/cli-error.ts';
 import { markerOf } from '../compose/apply/marker.ts';
 import { Field } from '../compose/file/field.ts';
@@ -48,8 +49,8 @@ export async function readApps(api: Client, wanted: string, { skip, add }: Choic
   for (const app of apps) {
     const needed = neededApps(needsOf(app, dependenciesOfApp(app)), others);
     for (const other of others) {
-      const isWanted = isWhole || add.includes(other.name) || needed.includes(other);
-      if (isWanted && !skip.includes(other.name) && !apps.some((each) => each.id === other.id))
+      if (skip.includes(other.name) || apps.some((each) => each.id === other.id)) continue;
+      if (add.includes(other.name) || needed.includes(other) || (isWhole && !(await lacksCode(api, other))))
         apps.push(await readCompanion(api, other, main, skip));
     }
   }
@@ -65,6 +66,16 @@ export async function readApps(api: Client, wanted: string, { skip, add }: Choic
     leftOut: others.filter((other) => !apps.some((each) => each.id === other.id)).map(({ name }) => name),
     lacksFile: declared === null,
   };
+}
+
+/** False for an app that the user may not read, so that its export names the missing right. */
+async function lacksCode(api: Client, { id }: GroupApp): Promise<boolean> {
+  try {
+    return (await orAbsent(api.get(`/apps/${id}/releases/current`)))?.slug == null;
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 403) return false;
+    throw error;
+  }
 }
 
 async function readGroup(api: Client, { names: own }: ExportedApp): Promise<readonly GroupApp[]> {

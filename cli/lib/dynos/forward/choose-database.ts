@@ -55,7 +55,11 @@ async function addonsOf(api: Client, app: string): Promise<readonly Database[]> 
     api.get(`${path}/addons`),
     api.get(`${path}/addon-attachments`),
   ]);
-  return addons.flatMap(({ id, name, addon_service: service }) => {
+  const lent = new Set(attachments.map(({ addon }) => addon.id)).difference(
+    new Set(addons.map(({ id }) => id)),
+  );
+  const attached = await Promise.all([...lent].map((id) => api.get(`/addons/${id}`)));
+  return [...addons, ...attached].flatMap(({ id, name, addon_service: service }) => {
     const kind = serverKind(service.name);
     if (kind === null) return [];
     const own = attachments.filter(({ addon }) => addon.id === id);
@@ -71,7 +75,8 @@ async function imagesOf(api: Client, name: string): Promise<readonly Database[]>
   const grouped = own.group === null ? [] : await api.get('/kith/service-names').catch(unlessForbidden);
   const others = (grouped ?? []).filter(({ app, group }) => group === own.group && app.id !== own.app.id);
   const found = [own, ...others].map(async ({ app, services }) => {
-    const servers = (await orAbsent(api.get(`/kith/apps/${app.id}/database-servers`))) ?? [];
+    const servers =
+      (await orAbsent(api.get(`/kith/apps/${app.id}/database-servers`)).catch(unlessForbidden)) ?? [];
     return servers.map((server): Database => {
       const { process_type: type, engine } = server;
       const called = services.filter((each) => each.type === type).flatMap(({ names }) => names);
