@@ -146,7 +146,7 @@ export async function startApi(
     imageServers: {
       client: noBackups,
       async *dump() {
-        yield await noBackups();
+        yield await Promise.resolve(noBackups());
       },
       dumpCopy: noBackups,
       load: noBackups,

@@ -14,7 +14,7 @@ import { route } from '../router.ts';
 import { make, nameIn } from './addons.ts';
 import { unsuitableCopy } from '../../../src/api/data/copy.ts';
 import type { AddonResource } from '../../../src/api/addons/addon.ts';
-import { findCopy } from './copies.ts';
+import { findCopy } from './read-access.ts';
 import { recordDeletion } from '../../lib/record-deletion.ts';
 
 export const addonTrashRoutes = [

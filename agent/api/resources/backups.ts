@@ -28,8 +28,7 @@ import { isReachable, planRecovery, volumeCopies } from '../../../src/data/backu
 import { recoveryLosses, recoveryObstacle } from '../../../src/data/backups/recovery-notes.ts';
 import { copiesOf, isSaved } from '../../../src/ledger/backups/copies.ts';
 import { mustFindSite } from '../../../src/ledger/sites/links.ts';
-import { findCopy } from './copies.ts';
-import { presentOf } from './read-access.ts';
+import { findCopy, presentOf } from './read-access.ts';
 import { proofResource } from '../../../src/api/data/proof.ts';
 import { mustNotBeCutOff } from './evidence.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';

@@ -23,7 +23,7 @@ import type { SqlOutcome } from '../../../src/interfaces/image-servers.ts';
 import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
 import { imageSql } from './image-servers.ts';
 import type { RestoreWish } from './image-sql.ts';
-import { mustBeReadable, presentOf } from './read-access.ts';
+import { findCopy, mustBeReadable, presentOf } from './read-access.ts';
 import { withTrash } from './trash-replaced.ts';
 import { ownAddon } from './addon-data.ts';
 import { mustBeSqlDatabase, seesBackupsOf } from './backup-schedules.ts';
@@ -143,13 +143,6 @@ export async function downloadCopy(request: ApiRequest, copy: DataCopy): Promise
 
 export function partOf(request: ApiRequest): z.infer<typeof partShape> {
   return parseParams(partShape, request.query());
-}
-
-/** A copy that the caller may not see does not exist. */
-export function findCopy(request: ApiRequest, id: string): RecordedCopy | undefined {
-  return visibleCopies(request.view(), presentOf(request), request.caller).find(
-    (copy) => copy.id.toLowerCase() === id.toLowerCase(),
-  );
 }
 
 export function mustFindCopy(request: ApiRequest, id: string = request.param('backup')): RecordedCopy {

@@ -5,7 +5,7 @@ import type { AppId } from '../../../src/ids.ts';
 import { WORD_LENGTH_MAX } from '../../../src/ledger/events/words.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Route } from '../router.ts';
-import { findCopy } from './copies.ts';
+import { findCopy } from './read-access.ts';
 import type { OtherCopyResource } from '../../../src/api/data/other-copy-types.ts';
 
 /** `:name` stands for that part of the path. Work that may outlast its request is only "requested". */

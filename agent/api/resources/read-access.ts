@@ -1,11 +1,12 @@
 /* What a request may read of copies and their files. */
+import { visibleCopies } from '../../../src/api/data/copy-access.ts';
 import { unsuitableCopy } from '../../../src/api/data/copy.ts';
 import { type FileSource, isForAdmins } from '../../../src/api/files/file-sources.ts';
 import type { Entry, Grant } from '../../../src/api/people/grant.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { DataSource } from '../../../src/interfaces/backups.ts';
 import { isSaved, type Present } from '../../../src/ledger/backups/copies.ts';
-import type { DataCopy } from '../../../src/ledger/backups/copy-types.ts';
+import type { DataCopy, RecordedCopy } from '../../../src/ledger/backups/copy-types.ts';
 import type { ApiRequest } from '../api.ts';
 
 export function presentOf({ api }: ApiRequest): Present {
@@ -29,4 +30,11 @@ export function grantFor(request: ApiRequest, source: FileSource): Entry | Grant
     ...request.grant('operate', source.app.id),
     ...(isForAdmins(source) && { needsAdmin: true }),
   };
+}
+
+/** A copy that the caller may not see does not exist. */
+export function findCopy(request: ApiRequest, id: string): RecordedCopy | undefined {
+  return visibleCopies(request.view(), presentOf(request), request.caller).find(
+    (copy) => copy.id.toLowerCase() === id.toLowerCase(),
+  );
 }

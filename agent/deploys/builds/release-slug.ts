@@ -38,9 +38,9 @@ export async function releaseSlug(
   signal: AbortSignal,
   beforeRelease?: () => Promise<void>,
 ): Promise<ReleaseId> {
-  const before = parts.localPeer.view().apps.get(request.app);
-  const running =
-    before && 'onlyIfChanged' in request && request.onlyIfChanged ? currentRelease(before) : undefined;
+  const skipsSame = 'onlyIfChanged' in request && request.onlyIfChanged;
+  const before = skipsSame ? parts.localPeer.view().apps.get(request.app) : undefined;
+  const running = before && currentRelease(before);
   if (running?.slug?.id === slug.id && running.slug.stack === slug.stack) {
     print(`-----> Nothing has changed since ${running.label}`);
     return running.id;

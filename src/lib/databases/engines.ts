@@ -1,4 +1,5 @@
 /* The database servers that Kith runs. Code asks an engine's entry for whatever differs between them. */
+import { OLDEST_FORMAT } from '../../ledger/format.ts';
 import type { Engine } from '../../ledger/volumes/roles-types.ts';
 
 export type DatabaseEngine = Engine | 'mysql';
@@ -35,7 +36,7 @@ export type ServerKind = {
   readonly upgradesItself: boolean;
   /** Whether a server's copy has every acknowledged write. */
   readonly losesNoWrites: boolean;
-  /** The first format version whose agents know it. */
+  /** The format that the cluster needs for it. */
   readonly format: number;
 } & (
   | { readonly engine: Engine; readonly replicates: true }
@@ -65,7 +66,7 @@ export const ENGINES = {
     isFetched: false,
     upgradesItself: false,
     losesNoWrites: true,
-    format: 1,
+    format: OLDEST_FORMAT,
     replicates: true,
   },
   redis: {
@@ -86,7 +87,7 @@ export const ENGINES = {
     isFetched: false,
     upgradesItself: false,
     losesNoWrites: false,
-    format: 1,
+    format: OLDEST_FORMAT,
     replicates: true,
   },
   mysql: {
