@@ -324,7 +324,7 @@ export const GROUPS: CommandGroups = {
         'run:detached': 'run a one-off dyno in the background',
         'ps:exec': 'run a command inside a running dyno',
         'ps:copy': 'copy a file or folder out of a running dyno',
-        'ps:forward': "lead a local port to the app's database, or to a dyno",
+        'ps:forward': "lead a local port to the app's database or a dyno",
       },
     },
     {

@@ -42,7 +42,7 @@ test('docs/internals/deletions.md lists each file that deletes data', () => {
       'agent/data/backups/{wal-history/store-keeper,restic/{backup-paths,make-snapshot,rest-server,restic}}.ts',
       'agent/{hosts/blobs/blob-store,monitoring/logs/{spool,files/app-files}}.ts',
       'agent/data/backups/{copies/{read,unpack}-copy,restic/{continue-restore,restore-snapshot,workspace},temporary-blob}.ts',
-      'agent/{deploys/git/{commit-reader,remote-repositories},data/volumes/{swap-record,volume-copying}}.ts',
+      'agent/{deploys/git/{commit-reader,remote-repositories},data/volumes/{still-tar,swap-record,volume-copying}}.ts',
       'agent/data/databases/{server-dyno.sh,postgres/foreign/*}',
       'agent/data/live-copy-engine/{mirror-engine,seed-files,files/{index-database,source-files,spool}}.ts',
       'agent/data/live-copy-engine/verification/{former-index,keep-unclear}.ts',
