@@ -1,6 +1,7 @@
 # shellcheck shell=sh
 # Starts each script for the dyno of an image's server. Its arguments: the port, a database or '', a task, and the task's own.
 # The login comes from the dyno's own vars and files, as in src/lib/databases/image-servers.ts.
+# shellcheck disable=SC2034 # The script that follows uses them.
 port=$1 database=$2 task=$3
 shift 3
 

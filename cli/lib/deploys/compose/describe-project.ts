@@ -16,7 +16,7 @@ import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { fileError } from '../../line/file-error.ts';
 
-const HEADER = '# Written by kith apps:describe, which replaces this file.';
+const HEADER = '# Written by apps:describe, which replaces this file.';
 
 type ProjectDescription = {
   /** An override file, which Compose merges with the project's own. */
