@@ -52,6 +52,7 @@ test("a dump of MySQL 8 keeps its lines and rows, and loses the old server's par
     tables: ['customers', "odd;'name", 'orders'],
     views: ['loud'],
     filled: [],
+    hasRows: true,
     warnings: ['The server lacks the collation utf8mb4_0900_ai_ci, so Kith used utf8mb4_uca1400_nopad_ai_ci'],
   });
 });
