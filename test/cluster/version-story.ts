@@ -107,8 +107,8 @@ export function testVersion(version: number, installation?: Installation): void 
     await ash.start();
     for (const [path, expected] of Object.entries(said)) {
       const all = await ash.call<unknown>(path);
-      // Later versions offer more features.
-      const now = path.endsWith('/features')
+      // Later versions offer more features and providers.
+      const now = /\/(?:features|providers)$/.test(path)
         ? (all as { id: string }[]).filter(({ id }) => JSON.stringify(expected).includes(id))
         : all;
       expect.soft({ path, says: lasting(now) }).toMatchObject({ path, says: lasting(expected) });
