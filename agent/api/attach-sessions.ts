@@ -7,7 +7,7 @@ import { reasonOf } from './open-streams.ts';
 export type AttachSession = {
   /** Carries the frames defined in `src/api/dynos/attach-frames.ts`. */
   readonly stream: Duplex;
-  /** The stream has a protocol of its own instead, so no frame may be added to it. */
+  /** The stream carries another protocol, so an added frame would corrupt it. */
   readonly isRaw?: true;
   readonly hasTty: boolean;
   /** The client's stdin is not a terminal. It sends a lone ^D at end of input, and fails if we have closed by then. */

@@ -63,9 +63,8 @@ import { listTarget } from './cluster/search-target.ts';
 import { isSpared } from '../../../src/ledger/backups/spared-targets.ts';
 import type { PresenceWatch } from './presence-watch.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
+import { arrived } from './arrived.ts';
 
-/** Time for another peer's op to arrive. */
-const ARRIVAL_MS = 10_000;
 /** A user is waiting. */
 const LOOK_MS = 3_000;
 const TICK_MS = 30_000;
@@ -177,8 +176,9 @@ export class AgentBackups implements Backups {
 
   async run(schedule: string, point?: number): Promise<OpId> {
     const op = await dispatchBackup(this.#parts, this.#runner, await this.#schedule(schedule), true, point);
-    return (await this.#arrived(() => this.#parts.localPeer.view().backups.runs.find(({ id }) => id === op)))
-      .id;
+    return (
+      await arrived(this.#parts, () => this.#parts.localPeer.view().backups.runs.find(({ id }) => id === op))
+    ).id;
   }
 
   prove(schedule: BackupSchedule): Promise<readonly Proof[]> {
@@ -275,7 +275,7 @@ export class AgentBackups implements Backups {
       };
     if (asked.do === 'snapshot' || asked.do === 'snapshot-server' || asked.do === 'watch') {
       const { schedule } = asked;
-      const repository = await this.#arrived(() => {
+      const repository = await arrived(this.#parts, () => {
         const found = parts.localPeer.view().backups.schedules.get(schedule);
         return found?.repository === asked.repository ? (repositoryOf(found) ?? undefined) : undefined;
       });
@@ -298,7 +298,7 @@ export class AgentBackups implements Backups {
       const { app, volume, from, path } = asked;
       const source =
         typeof from === 'string'
-          ? await this.#arrived(() => findSource(parts, from))
+          ? await arrived(this.#parts, () => findSource(parts, from))
           : ({ kind: 'upload', ...from } as const);
       const { restoreHere } = await import('./copies/restore-volume.ts');
       await restoreHere(parts, source, { app, volume }, path);
@@ -313,7 +313,7 @@ export class AgentBackups implements Backups {
         }).prepare();
       return { reply: null };
     }
-    const backup = await this.#arrived(() =>
+    const backup = await arrived(this.#parts, () =>
       storedBackups(parts.localPeer.view()).find(({ run }) => run.id === asked.run),
     );
     if (asked.do === 'prove') return { reply: await this.#proofs.testHere({ ...asked, backup }) };
@@ -333,16 +333,6 @@ export class AgentBackups implements Backups {
   }
 
   #schedule(id: string): Promise<BackupSchedule> {
-    return this.#arrived(() => this.#parts.localPeer.view().backups.schedules.get(id));
-  }
-
-  async #arrived<T>(find: () => T | undefined): Promise<T> {
-    const { localPeer, closing, name } = this.#parts;
-    await localPeer.when(() => find() !== undefined, { withinMs: ARRIVAL_MS, signal: closing });
-    const found = find();
-    if (found !== undefined) return found;
-    throw new PlatformError('unavailable', `The record of that backup has not reached "${name}" yet`, {
-      hint: 'Check `kith backups` in a moment',
-    });
+    return arrived(this.#parts, () => this.#parts.localPeer.view().backups.schedules.get(id));
   }
 }

@@ -41,7 +41,7 @@ export async function kithSteps(
   const { user, review, rights: { scopes, allow } = { scopes: ['write-protected'], allow: [] } } = app.setup;
   const read = readKithFields(appJson.kith);
   if (read.errors.length > 0) throw new SetupFailure('invalid app.json', read.errors);
-  // As without rules of its own, so that a repeated attempt decides alike.
+  // Ignore the app's present rules, so that a repeated attempt decides the same way.
   const bare = review && {
     routing: new Map(),
     coupling: { pipeline: review.pipeline, stage: 'review' as const },

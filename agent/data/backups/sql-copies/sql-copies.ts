@@ -21,9 +21,8 @@ import { type BackupParts, type Chunks, presentOf } from '../parts.ts';
 import { surveyFolder } from '../test-restores/survey-folder.ts';
 import { slugsOf, unlock } from '../test-restores/test-restore.ts';
 import { openedCopy } from './opened-copy.ts';
+import { arrived } from '../arrived.ts';
 
-/** Time for another peer's op to arrive. */
-const ARRIVAL_MS = 10_000;
 const VOLUME = 'volume';
 
 export class AgentSqlCopies implements SqlCopies {
@@ -38,7 +37,7 @@ export class AgentSqlCopies implements SqlCopies {
   async *read(data: StoredData): Chunks {
     const parts = this.#parts;
     if (data.tag === 'disk') {
-      const source = await this.#arrived(() =>
+      const source = await arrived(this.#parts, () =>
         findFileSource(parts.localPeer.view(), presentOf(parts), data.id),
       );
       yield* (await this.#browser.read(source, data.path)).out;
@@ -93,16 +92,6 @@ export class AgentSqlCopies implements SqlCopies {
 
   async #sourceOf(data: Exclude<StoredData, { tag: 'disk' }>): Promise<DataSource> {
     if (data.tag === 'upload') return { kind: 'upload', blob: data.blob, peer: data.peer };
-    return await this.#arrived(() => findSource(this.#parts, data.id));
-  }
-
-  async #arrived<T>(find: () => T | undefined): Promise<T> {
-    const { localPeer, closing, name } = this.#parts;
-    await localPeer.when(() => find() !== undefined, { withinMs: ARRIVAL_MS, signal: closing });
-    const found = find();
-    if (found !== undefined) return found;
-    throw new PlatformError('unavailable', `The record of that backup has not reached "${name}" yet`, {
-      hint: 'Check `kith backups` in a moment',
-    });
+    return await arrived(this.#parts, () => findSource(this.#parts, data.id));
   }
 }

@@ -14,7 +14,7 @@ export type DatabaseLoad = Omit<SqlLoad, 'trash'> & {
   readonly isSelection: boolean;
   /** Puts the present data into the trash, unless the user has declined that. */
   readonly save: () => Promise<void>;
-  /** The same, whatever the user has chosen. */
+  /** Saves the present data even if the user has declined the trash. */
   readonly saveForRollback: () => Promise<{ readonly read: () => Chunks }>;
   /** Says that a failed load has changed the database, so that the saved data stays. */
   readonly onDamage: () => void;

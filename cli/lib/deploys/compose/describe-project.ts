@@ -39,9 +39,12 @@ export async function writeOverride(
   const path = resolve(world.cwd, output);
   const before = await readFile(path, 'utf8').catch(() => '');
   if (!/\.ya?ml$/i.test(path) || (before.trim() !== '' && !before.includes(HEADER)))
-    throw new CliError(`Cannot write "${output}": a project's description needs a YAML file of its own`, {
-      hint: 'Use a new file such as compose.override.yaml, or leave out --output and copy the fields',
-    });
+    throw new CliError(
+      `Cannot write "${output}": a project needs a new YAML file, or one that this command wrote`,
+      {
+        hint: 'Use a new file such as compose.override.yaml, or leave out --output and copy the fields',
+      },
+    );
   await replaceFile(path, text, { mode: 0o644 }).catch((cause: unknown) =>
     Promise.reject(fileError(path, cause)),
   );

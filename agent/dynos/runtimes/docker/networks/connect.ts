@@ -27,7 +27,7 @@ export async function connectToContainer(
       .map((each) => ({ host: each.host, isOwn: each.container === container.id }));
     return await connectToAny(ownAddresses(listeners), port);
   }
-  // A dyno in the host's network that has just ended is no longer listed above.
+  // The check above misses a dyno in the host's network if it has just ended.
   if (hosts.includes(parts.network.gateway)) return null;
   const door = doors.get(dyno) ?? new LoopbackDoor(parts, dyno.parts.networkHolder);
   doors.set(dyno, door);
