@@ -1,13 +1,12 @@
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { CONSENT_KINDS } from '../../src/ledger/pipelines/setup-types.ts';
 import { decodeText } from '../../src/lib/text/decode-text.ts';
 import { orAbsent } from '../lib/api/or-absent.ts';
+import { CONSENT_FLAGS, parseKinds } from '../lib/deploys/compose/consent.ts';
 import { parsePairs } from '../lib/deploys/config-vars.ts';
 import { parseEnvFile } from '../lib/deploys/env-file.ts';
 import { git } from '../lib/deploys/push/git.ts';
 import { SETUP_ARGS, SETUP_FLAGS, sourcesAt } from '../lib/deploys/setups/follow-setup.ts';
-import { parseAllow } from '../lib/deploys/setups/run-plan.ts';
 import { setUpExisting, showDifference } from '../lib/deploys/setups/set-up-existing.ts';
 import { setUpNew } from '../lib/deploys/setups/set-up-new.ts';
 import { hasKithKey, parseSetup, readSetupText } from '../lib/deploys/setups/setup-file.ts';
@@ -24,11 +23,7 @@ export default defineCommand({
     ...SETUP_FLAGS,
     'env-file': { value: 'FILE', summary: 'config vars to set, as `kith config --shell` prints them' },
     'dry-run': { kind: 'boolean', summary: 'only show what would change' },
-    allow: {
-      kind: 'list',
-      value: 'KINDS',
-      summary: `grant without asking: ${CONSENT_KINDS.join(', ')} or all`,
-    },
+    ...CONSENT_FLAGS,
     confirm: { short: 'c', value: 'APP', summary: 'change an existing app without asking' },
   },
   details:
@@ -40,7 +35,7 @@ export default defineCommand({
   async run(context) {
     const { api, args, flags, world } = context;
     const dir = args.dir ?? '.';
-    const allow = parseAllow(flags.allow);
+    const allow = parseKinds(flags.allow);
     const config = {
       ...(await readVars(context, flags['env-file'])),
       ...parsePairs(flags.env, 'Example: --env MODE=demo'),

@@ -1,7 +1,7 @@
 import type { ContainerResource } from '../../src/api/dynos/container.ts';
 import { SETTINGS } from '../lib/dynos/containers.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { withAppNames } from '../lib/dynos/network-setting.ts';
+import { withAppNames } from '../../src/deploys/setups/api-calls.ts';
 import { showPrivilege } from '../../src/api/dynos/privilege-settings.ts';
 
 export default defineCommand({

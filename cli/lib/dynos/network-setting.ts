@@ -1,6 +1,6 @@
 import type { Privilege } from '../../../src/ledger/containers/privileges.ts';
 import type { Client } from '../api/client.ts';
-import { ApiError, UsageError } from '../line/cli-error.ts';
+import { UsageError } from '../line/cli-error.ts';
 
 /** Looks up the app, and its only process type, whose network a privilege names. */
 export async function withAppId(api: Client, privilege: Privilege): Promise<Privilege> {
@@ -13,19 +13,5 @@ export async function withAppId(api: Client, privilege: Privilege): Promise<Priv
     return { kind: 'network_of', app: id, type };
   throw new UsageError(
     `Expected a process type of "${name}", such as ${name}:${types[0] ?? 'worker'}, got "${name}${given && `:${given}`}"`,
-  );
-}
-
-/** For display. An app that is destroyed, or hidden from the user, keeps its id. */
-export async function withAppNames(api: Client, privileges: readonly Privilege[]): Promise<Privilege[]> {
-  return Promise.all(
-    privileges.map(async (each) => {
-      if (each.kind !== 'network_of') return each;
-      const app = await api.get(`/apps/${each.app}`).catch((error: unknown) => {
-        if (error instanceof ApiError && [403, 404].includes(error.status)) return null;
-        throw error;
-      });
-      return { ...each, app: app?.name ?? each.app };
-    }),
   );
 }

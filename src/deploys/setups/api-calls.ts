@@ -1,4 +1,6 @@
-import type { Target } from './setup-types.ts';
+import type { AddonResource } from '../../api/addons/addon.ts';
+import type { Privilege } from '../../ledger/containers/privileges.ts';
+import type { SetupReader, Target } from './setup-types.ts';
 
 /** An error response, as the CLI's client and the agent's both throw it. */
 export type Refusal = Error & { readonly status: number; readonly hint?: string | undefined };
@@ -24,6 +26,24 @@ export function appPath(app: string): `/apps/${string}` {
 
 export function kithPath(app: string): `/kith/apps/${string}` {
   return `/kith/apps/${encodeURIComponent(app)}`;
+}
+
+/** The add-ons that an app owns, and then those that other apps have attached to it. */
+export async function usedAddons(api: SetupReader, app: string): Promise<readonly AddonResource[]> {
+  const addons = [...(await api.get(`${appPath(app)}/addons`))];
+  for (const { addon } of await api.get(`${appPath(app)}/addon-attachments`))
+    if (!addons.some(({ id }) => id === addon.id)) addons.push(await api.get(`/addons/${addon.id}`));
+  return addons;
+}
+
+/** An app that is destroyed, or hidden from the user, keeps its id. */
+export function withAppNames(api: SetupReader, privileges: readonly Privilege[]): Promise<Privilege[]> {
+  return Promise.all(
+    privileges.map(async (each) => {
+      if (each.kind !== 'network_of') return each;
+      return { ...each, app: (await unless([403, 404], api.get(appPath(each.app))))?.name ?? each.app };
+    }),
+  );
 }
 
 /** The first result that is not null, or null if none comes in time. */

@@ -6,7 +6,7 @@ import { CONTAINER_STACK, findStack } from '../../stacks.ts';
 import type { AddonWish } from '../builds/app-json.ts';
 import { lackingAddons, ownVar } from '../builds/heroku-push.ts';
 import { setupConfig } from '../builds/setup-config.ts';
-import { appPath, lookUntil, unless } from './api-calls.ts';
+import { appPath, lookUntil, usedAddons } from './api-calls.ts';
 import { bareBuildpack, stackOf } from './describe-app.ts';
 import type { AppSetup, Change, Secrets, SetupPlan, SetupReader, Target } from './setup-types.ts';
 
@@ -110,15 +110,12 @@ async function planAddons(
 ): Promise<Partial<SetupPlan>> {
   if (addons === undefined) return {};
   const path = appPath(app.name);
-  const own = app.isNew === true ? [] : await api.get(`${path}/addons`);
+  const used = app.isNew === true ? [] : await usedAddons(api, app.name);
   const attachments = app.isNew === true ? [] : await api.get(`${path}/addon-attachments`);
-  const attached = await Promise.all(
-    attachments.map(async ({ name, addon }) => {
-      const found =
-        own.find(({ id }) => id === addon.id) ?? (await unless([403], api.get(`/addons/${addon.id}`)));
-      return { name, plan: found?.plan.name ?? '' };
-    }),
-  );
+  const attached = attachments.map(({ name, addon }) => ({
+    name,
+    plan: used.find(({ id }) => id === addon.id)?.plan.name ?? '',
+  }));
   const lacking = lackingAddons(attached, addons);
   const config = app.isNew === true || lacking.length === 0 ? {} : await api.get(`${path}/config-vars`);
   const outside = lacking.filter((wish) => Object.hasOwn(config, ownVar(wish) ?? ''));

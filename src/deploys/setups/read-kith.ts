@@ -5,13 +5,12 @@ import type { AppResource } from '../../api/app.ts';
 import type { RoutingResource } from '../../api/routing/routing.ts';
 import { portSpecText } from '../../api/routing/published-port-text.ts';
 import { DEFAULT_SIZE } from '../../dyno-sizes.ts';
-import type { Privilege } from '../../ledger/containers/privileges.ts';
 import { JOB_SECONDS_MAX, JOB_TYPE } from '../../ledger/jobs/job-types.ts';
 import { AS_APP, EVERYONE } from '../../ledger/published-ports/published-types.ts';
 import { withActiveLinks } from '../../lib/limits/volume-links.ts';
 import { exactDuration } from '../../lib/text/duration.ts';
 import { jsonOrNull } from '../../lib/text/json-or-null.ts';
-import { appPath, kithPath, unless } from './api-calls.ts';
+import { appPath, kithPath, unless, withAppNames } from './api-calls.ts';
 import { writtenPrivilege, type KithField, type KithFields } from './kith-fields.ts';
 import type { Secrets, SetupReader } from './setup-types.ts';
 
@@ -238,7 +237,7 @@ async function containerOf(
   const set = names.filter(
     (name) => container[name] !== null && !(name === 'boot_timeout' && container.boot_fallback),
   );
-  const privileges = await Promise.all((container.privileges ?? []).map((each) => withAppName(api, each)));
+  const privileges = await withAppNames(api, container.privileges ?? []);
   return {
     ...Object.fromEntries(set.map((name) => [name, container[name]])),
     ...(container.root && { root: true }),
@@ -247,12 +246,6 @@ async function containerOf(
       files: container.files.map(({ path }) => path),
     }),
   };
-}
-
-async function withAppName(api: SetupReader, privilege: Privilege): Promise<Privilege> {
-  if (privilege.kind !== 'network_of') return privilege;
-  const app = await unless([403, 404], api.get(appPath(privilege.app)));
-  return { ...privilege, app: app?.name ?? privilege.app };
 }
 
 /** A setting may change only the timing of the checks in app.json or the image. */

@@ -16,7 +16,8 @@ import type { SavedDatabase } from './save-data.ts';
 type MovedUrl = {
   readonly key: string;
   readonly url: URL;
-  readonly now: string /** The vars that hold parts of it. */;
+  readonly now: string;
+  /** The vars that hold parts of it. */
   readonly parts: readonly string[];
 };
 

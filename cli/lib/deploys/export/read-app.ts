@@ -12,6 +12,7 @@ import type { PublishedPortResource } from '../../../../src/api/routing/publishe
 import type { FolderResource } from '../../../../src/api/data/folder.ts';
 import type { ReleaseResource } from '../../../../src/api/deploys/release.ts';
 import type { ServiceNamesResource } from '../../../../src/api/routing/service-names.ts';
+import { usedAddons } from '../../../../src/deploys/setups/api-calls.ts';
 import type { FileAccess } from '../../../../src/ledger/containers/container-types.ts';
 import type { Client } from '../../api/client.ts';
 import { CliError } from '../../line/cli-error.ts';
@@ -166,11 +167,7 @@ async function readData(
   const path = `/apps/${app.id}` as const;
   const volumes = await readVolumes(api, app, main);
   const attachments = await api.get(`${path}/addon-attachments`);
-  const addons = [...(await api.get(`${path}/addons`))];
-  // That list lacks the add-ons that other apps own.
-  for (const { addon } of attachments) {
-    if (!addons.some(({ id }) => id === addon.id)) addons.push(await api.get(`/addons/${addon.id}`));
-  }
+  const addons = await usedAddons(api, app.id);
   const databases = addons.flatMap((addon): AppDatabase[] => {
     const kind = serverKind(addon.addon_service.name)?.engine;
     const vars = attachments.filter((each) => each.addon.id === addon.id).flatMap((each) => each.config_vars);

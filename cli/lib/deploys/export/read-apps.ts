@@ -1,8 +1,9 @@
+import { unless } from '../../../../src/deploys/setups/api-calls.ts';
 import { privilegesOf } from '../../../../src/ledger/containers/privileges.ts';
 import { MARKER_VAR } from '../../../../src/lib/settings/compose-marker.ts';
 import type { Client } from '../../api/client.ts';
 import { orAbsent } from '../../api/or-absent.ts';
-import { ApiError, CliError, UnreachableError, UsageError } from '../../line/cli-error.ts';
+import { CliError, UnreachableError, UsageError } from '../../line/cli-error.ts';
 import { markerOf } from '../compose/apply/marker.ts';
 import { Field } from '../compose/file/field.ts';
 import { loadProject } from '../compose/file/project.ts';
@@ -70,12 +71,8 @@ export async function readApps(api: Client, wanted: string, { skip, add }: Choic
 
 /** False for an app that the user may not read, so that its export names the missing right. */
 async function lacksCode(api: Client, { id }: GroupApp): Promise<boolean> {
-  try {
-    return (await orAbsent(api.get(`/apps/${id}/releases/current`)))?.slug == null;
-  } catch (error) {
-    if (error instanceof ApiError && error.status === 403) return false;
-    throw error;
-  }
+  const found = orAbsent(api.get(`/apps/${id}/releases/current`)).then((release) => release?.slug == null);
+  return (await unless([403], found)) ?? false;
 }
 
 async function readGroup(api: Client, { names: own }: ExportedApp): Promise<readonly GroupApp[]> {
@@ -83,17 +80,13 @@ async function readGroup(api: Client, { names: own }: ExportedApp): Promise<read
   const members = (await api.get('/kith/service-names')).filter(({ group }) => group === own.group);
   const found: GroupApp[] = [];
   for (const { app, services } of members) {
-    const types = services.length > 0 ? services : await api.get(`/apps/${app.id}/formation`).catch(asNone);
+    // The owner of a group sees even those of its apps that they may not read.
+    const types =
+      services.length > 0 ? services : await unless([403, 404], api.get(`/apps/${app.id}/formation`));
     const hosts = services.flatMap(({ names }) => names);
-    found.push({ ...app, hosts, isWeb: types.some(({ type }) => type === 'web') });
+    found.push({ ...app, hosts, isWeb: types?.some(({ type }) => type === 'web') === true });
   }
   return found;
-}
-
-/** The owner of a group sees even those of its apps that they may not read. */
-function asNone(error: unknown): readonly never[] {
-  if (error instanceof ApiError && [403, 404].includes(error.status)) return [];
-  throw error;
 }
 
 /** By service. Null if the project's file is hidden from the user, or no longer loads. */

@@ -1,12 +1,11 @@
 import { showPrivilege } from '../../../../src/api/dynos/privilege-settings.ts';
 import { FEATURES } from '../../../../src/api/feature.ts';
-import { appPath, kithPath } from '../../../../src/deploys/setups/api-calls.ts';
+import { appPath, kithPath, withAppNames } from '../../../../src/deploys/setups/api-calls.ts';
 import { removeJob } from '../../../../src/deploys/setups/dyno-parts.ts';
 import { partsOf } from '../../../../src/deploys/setups/parts.ts';
 import type { Part, Stage, Target } from '../../../../src/deploys/setups/setup-types.ts';
 import { orAbsent } from '../../api/or-absent.ts';
 import { unchecked } from '../../api/unchecked.ts';
-import { withAppNames } from '../../dynos/network-setting.ts';
 import { targetOf } from '../setups/target.ts';
 import { ifChanged } from './app-steps.ts';
 import type { Move, Step } from './move.ts';

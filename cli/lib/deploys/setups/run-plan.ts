@@ -5,9 +5,9 @@ import {
   type Applied,
 } from '../../../../src/deploys/setups/apply-changes.ts';
 import type { Change, SetupPlan } from '../../../../src/deploys/setups/setup-types.ts';
-import { CONSENT_KINDS, type ConsentKind } from '../../../../src/ledger/pipelines/setup-types.ts';
+import type { ConsentKind } from '../../../../src/ledger/pipelines/setup-types.ts';
 import { visibleText } from '../../../../src/lib/text/visible-text.ts';
-import { CliError, UsageError } from '../../line/cli-error.ts';
+import { CliError } from '../../line/cli-error.ts';
 import { askYesOrNo } from '../../line/confirm.ts';
 import type { Context } from '../../line/context.ts';
 import { targetOf } from './target.ts';
@@ -18,19 +18,6 @@ const CAUTIONS: Readonly<Partial<Record<ConsentKind, string>>> = {
   apps: "The app then reaches other apps' data or requests.",
   backups: "The app's data goes to the places that the file names.",
 };
-
-export function parseAllow(texts: readonly string[]): readonly ConsentKind[] {
-  return texts
-    .flatMap((text) => text.split(','))
-    .flatMap((word) => {
-      const found = CONSENT_KINDS.filter((kind) => word === kind || word === 'all');
-      if (found.length > 0) return found;
-      throw new UsageError(
-        `Unknown kind "${word}" in --allow`,
-        `Available kinds: ${CONSENT_KINDS.join(', ')}, all`,
-      );
-    });
-}
 
 export function mustHaveVars({ missing }: SetupPlan): void {
   if (missing.length === 0) return;

@@ -21,7 +21,11 @@ export async function readSetupText({ cwd }: World, source: string): Promise<str
       hint: 'Name the folder that holds app.json',
     });
   if (found.isFile()) return readManifest(path, AbortSignal.timeout(READ_MS));
-  const file = join(path, 'app.json');
+  return textOrNull(join(path, 'app.json'));
+}
+
+/** Null if the file does not exist. */
+export function textOrNull(file: string): Promise<string | null> {
   return readFile(file).then(
     (bytes) => decodeText(bytes),
     (cause: NodeJS.ErrnoException) =>

@@ -1,21 +1,21 @@
-import { readFile, realpath, stat } from 'node:fs/promises';
+import { realpath, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { replaceFile } from '../../../../outside/replace.ts';
 import { parseJson } from '../../../../src/deploys/builds/parse-json.ts';
 import { appJsonFields, type Fields } from '../../../../src/deploys/setups/app-json-fields.ts';
-import { decodeText } from '../../../../src/lib/text/decode-text.ts';
 import { isGarbled } from '../../../../src/lib/text/is-garbled.ts';
 import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
 import { visibleText } from '../../../../src/lib/text/visible-text.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { fileError } from '../../line/file-error.ts';
+import { textOrNull } from './setup-file.ts';
 
 /** Prints an app's app.json, or writes it over the file's earlier version. */
 export async function writeAppJson(context: Context, app: string, output: string | undefined): Promise<void> {
   const { api, screen, world } = context;
   const path = output === undefined || output === '-' ? null : resolve(world.cwd, output);
-  const before = path === null ? '' : await readEarlier(path);
+  const before = path === null ? '' : ((await textOrNull(path)) ?? '');
   const { fields, notes } = await appJsonFields(api, app, path === null ? {} : fieldsOf(before, path));
   for (const note of notes) screen.warn(visibleText(note));
   if (path === null) return screen.json(fields);
@@ -29,13 +29,6 @@ export async function writeAppJson(context: Context, app: string, output: string
   if (screen.isJson) return screen.json({ path, notes });
   screen.line(
     `Wrote ${output}. It has no secrets, so keep the values of \`kith config -a ${app}\` elsewhere`,
-  );
-}
-
-function readEarlier(path: string): Promise<string> {
-  return readFile(path).then(
-    (bytes) => decodeText(bytes),
-    (cause: NodeJS.ErrnoException) => (cause.code === 'ENOENT' ? '' : Promise.reject(fileError(path, cause))),
   );
 }
 

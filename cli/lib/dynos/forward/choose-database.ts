@@ -1,9 +1,9 @@
 import type { AppRef } from '../../../../src/api/app.ts';
 import type { ImageServerResource } from '../../../../src/api/data/image-server.ts';
+import { appPath, unless, usedAddons } from '../../../../src/deploys/setups/api-calls.ts';
 import { ENGINES, serverKind, type ServerKind } from '../../../../src/lib/databases/engines.ts';
 import type { Client } from '../../api/client.ts';
-import { orAbsent } from '../../api/or-absent.ts';
-import { ApiError, CliError, UsageError } from '../../line/cli-error.ts';
+import { CliError, UsageError } from '../../line/cli-error.ts';
 
 const MAIN_VAR = 'DATABASE_URL';
 
@@ -50,16 +50,8 @@ export function chooseDatabase(all: readonly Database[], app: string, name: stri
 }
 
 async function addonsOf(api: Client, app: string): Promise<readonly Database[]> {
-  const path = `/apps/${encodeURIComponent(app)}` as const;
-  const [addons, attachments] = await Promise.all([
-    api.get(`${path}/addons`),
-    api.get(`${path}/addon-attachments`),
-  ]);
-  const lent = new Set(attachments.map(({ addon }) => addon.id)).difference(
-    new Set(addons.map(({ id }) => id)),
-  );
-  const attached = await Promise.all([...lent].map((id) => api.get(`/addons/${id}`)));
-  return [...addons, ...attached].flatMap(({ id, name, addon_service: service }) => {
+  const attachments = await api.get(`${appPath(app)}/addon-attachments`);
+  return (await usedAddons(api, app)).flatMap(({ id, name, addon_service: service }) => {
     const kind = serverKind(service.name);
     if (kind === null) return [];
     const own = attachments.filter(({ addon }) => addon.id === id);
@@ -72,11 +64,10 @@ async function addonsOf(api: Client, app: string): Promise<readonly Database[]> 
 async function imagesOf(api: Client, name: string): Promise<readonly Database[]> {
   const own = await api.get(`/kith/apps/${encodeURIComponent(name)}/service-names`);
   // At a site, only admins see other apps.
-  const grouped = own.group === null ? [] : await api.get('/kith/service-names').catch(unlessForbidden);
+  const grouped = own.group === null ? [] : await unless([403], api.get('/kith/service-names'));
   const others = (grouped ?? []).filter(({ app, group }) => group === own.group && app.id !== own.app.id);
   const found = [own, ...others].map(async ({ app, services }) => {
-    const servers =
-      (await orAbsent(api.get(`/kith/apps/${app.id}/database-servers`)).catch(unlessForbidden)) ?? [];
+    const servers = (await unless([403, 404], api.get(`/kith/apps/${app.id}/database-servers`))) ?? [];
     return servers.map((server): Database => {
       const { process_type: type, engine } = server;
       const called = services.filter((each) => each.type === type).flatMap(({ names }) => names);
@@ -95,9 +86,4 @@ async function imagesOf(api: Client, name: string): Promise<readonly Database[]>
     });
   });
   return (await Promise.all(found)).flat();
-}
-
-export function unlessForbidden(error: unknown): null {
-  if (error instanceof ApiError && error.status === 403) return null;
-  throw error;
 }

@@ -1,6 +1,7 @@
+import { unless } from '../../../../src/deploys/setups/api-calls.ts';
 import type { Client } from '../../api/client.ts';
 import type { Context } from '../../line/context.ts';
-import { chooseDatabase, databasesOf, unlessForbidden, type Database } from './choose-database.ts';
+import { chooseDatabase, databasesOf, type Database } from './choose-database.ts';
 import { Forwarder, toDyno, type AskSession } from './forwarder.ts';
 import { listenOnFirst, LOOPBACK, stablePorts } from './local-port.ts';
 import { localUrl } from './local-url.ts';
@@ -58,9 +59,8 @@ async function imageUrl({ api, screen }: Context, { image, kind }: Database): Pr
   const url = `${kind.urlScheme}://${LOOPBACK}`;
   if (image === null) return url;
   const { app, server } = image;
-  const login = await api
-    .get(`/kith/apps/${app.id}/database-servers/${encodeURIComponent(server.process_type)}/login`)
-    .catch(unlessForbidden);
+  const type = encodeURIComponent(server.process_type);
+  const login = await unless([403], api.get(`/kith/apps/${app.id}/database-servers/${type}/login`));
   if (login === null) {
     screen.warn(`The URL has no login, because reading it needs the permission deploy on "${app.name}"`);
     return url;

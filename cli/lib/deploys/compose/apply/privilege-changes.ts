@@ -6,7 +6,7 @@ import {
 import { privilegesOf, type Privilege } from '../../../../../src/ledger/containers/privileges.ts';
 import type { Client } from '../../../api/client.ts';
 import { orAbsent } from '../../../api/or-absent.ts';
-import { withAppNames } from '../../../dynos/network-setting.ts';
+import { withAppNames } from '../../../../../src/deploys/setups/api-calls.ts';
 import { showPrivilege } from '../../../../../src/api/dynos/privilege-settings.ts';
 import { mustKeepFolders } from './folder-consent.ts';
 import { fingerprint } from '../../../../../src/lib/settings/compose-marker.ts';
