@@ -34,6 +34,14 @@ test('finds the vars that name a database outside the copy', () => {
     E: 'pgsql:host=db.example.com;dbname=x',
     WORDPRESS_DB_HOST: 'rds.example.com:3306',
     PGHOST: 'other',
+    PHOENIX: 'ecto://u:p@db.example.com/x',
+    TURSO: 'libsql://shop.example.io',
+    GO: 'u:p@tcp(db.example.com:3306)/x',
+    ORACLE: 'jdbc:oracle:thin:@//db.example.com:1521/x',
+    DOTNET: 'Data Source=db.example.com;Initial Catalog=x',
+    LIBPQ: 'postgres:///x?host=db.example.com',
+    DATABASE_URL: 'https://db.example.com/x',
+    KITH_DOTTED_spring_2Eredis_2Ehost: 'cache.example.com',
   };
   const inside = {
     F: 'postgres://u:p@kith.internal:62001/x',
@@ -44,6 +52,11 @@ test('finds the vars that name a database outside the copy', () => {
     REDIS_HOST: 'localhost',
     SMTP_HOST: 'mail.example.com',
     SITE: 'https://example.com',
+    H: 'u:p@tcp(cache:3306)/x',
+    I: 'Server=tcp:cache,1433;Database=x',
+    DB_URL: 'sqlite://data.db',
+    DB_DSN: 'postgres:///x?host=/run/postgresql',
+    DB_CONNECTION_STRING: 'Data Source=app.db',
   };
   expect(outsideDatabases({ ...outside, ...inside }, ['cache', 'kith.internal:62001'])).toEqual(
     Object.keys(outside),

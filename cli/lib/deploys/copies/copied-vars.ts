@@ -1,4 +1,6 @@
+import { namesDatabase } from '../../../../src/deploys/builds/postdeploy.ts';
 import { INTERNAL_HOST } from '../../../../src/lib/names/internal-host.ts';
+import { realName } from '../../../../src/lib/settings/dotted-names.ts';
 import type { ConfigVars } from '../config-vars.ts';
 
 /** Texts of the original, and what the copy has in their place. */
@@ -8,12 +10,13 @@ export type Replacements = ReadonlyMap<string, string>;
 const UNIQUE_CHARS_MIN = 16;
 const ENGINE =
   'postgres(?:ql)?|postgis|mysql2?|mariadb|trilogy|redis|valkey|mongo(?:db)?|mssql|sqlserver|oracle|clickhouse|cockroachdb|amqp';
-const DATABASE_URL = new RegExp(
-  `\\b(?:${ENGINE})s?(?:\\+\\w+)?://(?:[^/\\s]*@)?(\\[[^\\]]*\\]|[^/:?;,\\s]+)(:\\d+)?`,
-  'gi',
-);
+const DATABASE_SCHEME = new RegExp(`(?:^|\\+)(?:${ENGINE}|pgsql|psql|ecto)s?(?:\\+|$)`, 'i');
+const FILE_SCHEME = /^(?:file|sqlite|spatialite|unix)/i;
+/** A URL's scheme, host and port. Go's driver for MySQL and Oracle's for Java have no scheme. */
+const ADDRESS =
+  /(?:(?<![\w+])([\w+]+):\/\/(?:[^/\s]*@)?|@tcp\(|:thin:[^@\s]*@\/*)(\[[^\]]*\]|[^/:?;,)\s]+)(:\d+)?/g;
 /** As in libpq's, PDO's and .NET's connection strings. */
-const HOST_FIELD = /(?:^|[\s;:])(?:host|server)=([\w.-]+)/gi;
+const HOST_FIELD = /(?:^|[\s;:?&])(?:host|server|data source(?=.*initial catalog))=(?:tcp:)?([\w.-]+)/gi;
 const HOST_VAR = new RegExp(
   `(?:^|_)(?:db|database|pg|${ENGINE}|postgresdb)_*(?:connection_*)?(?:host(?:name)?|server|addr(?:ess)?)$`,
   'i',
@@ -67,12 +70,18 @@ export function outsideDatabases(vars: ConfigVars, own: readonly string[]): read
     host === INTERNAL_HOST && port === ''
       ? !own.some((place) => place.startsWith(`${INTERNAL_HOST}:`))
       : !inside.has(host.toLowerCase()) && !inside.has(host + port);
-  const isNamed = ([key, value]: readonly [string, string]): boolean => {
+  const isNamed = ([stored, value]: readonly [string, string]): boolean => {
+    const key = realName(stored).replaceAll('.', '_');
+    const isAddress = namesDatabase(key, value);
+    const isOfDatabase = (scheme?: string): boolean =>
+      scheme === undefined || DATABASE_SCHEME.test(scheme) || (isAddress && !FILE_SCHEME.test(scheme));
     const [, host, port] = (HOST_VAR.test(key) ? /^([\w.-]+)(:\d+)?$/.exec(value.trim()) : null) ?? [];
-    const isDsn = /\b(?:dbname|database|initial catalog)=/i.test(value);
+    const isDsn = isAddress || /\b(?:dbname|database|initial catalog)=/i.test(value);
     return (
       (host !== undefined && isOutside(host, port)) ||
-      value.matchAll(DATABASE_URL).some(([, each = '', number]) => isOutside(each, number)) ||
+      value
+        .matchAll(ADDRESS)
+        .some(([, scheme, each = '', number]) => isOfDatabase(scheme) && isOutside(each, number)) ||
       (isDsn && value.matchAll(HOST_FIELD).some(([, each = '']) => isOutside(each)))
     );
   };
