@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
-import { chooseDatabase, type Database } from '../../cli/lib/dynos/forward/choose-database.ts';
+import { chooseDatabase, databasesOf, type Database } from '../../cli/lib/dynos/forward/choose-database.ts';
+import type { Client } from '../../cli/lib/api/client.ts';
+import { ApiError } from '../../cli/lib/line/cli-error.ts';
 import { stablePorts } from '../../cli/lib/dynos/forward/local-port.ts';
 import { localUrl } from '../../cli/lib/dynos/forward/local-url.ts';
 import { parsePorts } from '../../cli/lib/dynos/forward/parse-ports.ts';
@@ -34,6 +36,21 @@ test('takes an unnamed database only if it is clearly the main one', () => {
   expect(() => chooseDatabase([other, database('old', 'mysql')], 'shop', undefined)).toThrow(
     'several databases',
   );
+});
+
+test("finds another app's attached add-on, beside a service that the user may not read", async () => {
+  const [own, hidden] = ['shop', 'hidden'].map((id) => ({ app: { id }, group: 'shop', services: [] }));
+  const answers: Record<string, unknown> = {
+    '/apps/shop/addons': [],
+    '/apps/shop/addon-attachments': [{ name: 'ORDERS', addon: { id: '1' }, config_vars: [] }],
+    '/addons/1': { id: '1', name: 'orders-1', addon_service: { name: 'kith-postgresql' } },
+    '/kith/apps/shop/service-names': own,
+    '/kith/service-names': [own, hidden],
+    '/kith/apps/shop/database-servers': [],
+  };
+  const get = async (path: string) =>
+    answers[path] ?? Promise.reject(new ApiError(403, 'forbidden', 'No', ''));
+  expect(await databasesOf({ get } as unknown as Client, 'shop')).toMatchObject([{ id: '1' }]);
 });
 
 test('takes a named database only if the name fits one', () => {

@@ -15,7 +15,7 @@ import { ExportFolder } from '../../../cli/lib/deploys/export/export-folder.ts';
 import { dockerfileOf } from '../../../cli/lib/deploys/export/export-images.ts';
 import { healthCheckOf } from '../../../cli/lib/deploys/export/health-check.ts';
 import { ImageFolder } from '../../../cli/lib/deploys/export/image-folder.ts';
-import { processService } from '../../../cli/lib/deploys/export/process-service.ts';
+import { portOfProcess, processService } from '../../../cli/lib/deploys/export/process-service.ts';
 import { leftBehind } from '../../../cli/lib/deploys/export/readme.ts';
 import { DEFAULT_STACK } from '../../../src/stacks.ts';
 import { servicePorts } from '../../../cli/lib/deploys/export/service-ports.ts';
@@ -83,6 +83,18 @@ test('lists published ports as Compose writes them, and gives their process its 
     ),
   ]);
   expect(processService(app, dns)).toMatchObject({ environment: { PORT: '5000' } });
+  const named = {
+    ...app,
+    published: [],
+    names: { ...names, services: [{ type: 'dns', names: ['dns'], ports: [] }] },
+  };
+  const onHost = {
+    ...named,
+    containers: [{ type: 'dns', port: null, privileges: [{ kind: 'host_network' }] }],
+  };
+  expect(
+    [named, onHost].map((each) => portOfProcess(each as unknown as ExportedApp, { ...dns, defaults: {} })),
+  ).toEqual([80, 5000]);
   expect(processService(app, { ...dns, wantsBuffering: true })).toMatchObject({
     environment: { KITH_OWN_BUFFERING: '1' },
   });
@@ -130,19 +142,21 @@ test("names several apps' services as their group does, and gives each its own w
   ]);
 });
 
-test("config vars get the export's addresses, and keep a custom domain", () => {
+test("config vars get the export's addresses, and keep a custom domain and a published port", () => {
   const url = new URL('mysql://kith_1_a:secret@kith.internal:5200/kith_1');
   const config = {
     DATABASE_URL: url.href,
     ...mysqlVars(url),
     EXTRA: "define('WP_HOME', 'http://blog.local:81/$path');",
-    LINKS: 'https://blog.example.net https://www.example.com',
+    LINKS: 'https://blog.example.net https://www.example.com http://blog.local:9001',
   };
   const app = {
     id: '1',
     name: 'blog',
     config,
-    ...Object.fromEntries(['ports', 'published', 'formation'].map((key) => [key, []])),
+    ports: [],
+    formation: [],
+    published: [{ protocol: 'tcp', port: 9000, count: 2 }],
     rules: {},
     release: { version: 1, created_at: '', description: '' },
     domains: [
@@ -162,7 +176,7 @@ test("config vars get the export's addresses, and keep a custom domain", () => {
     DATABASE_URL: now.href,
     ...mysqlVars(now),
     EXTRA: "define('WP_HOME', '${WEB_URL:-http://127.0.0.1:8080}/$$path');",
-    LINKS: '${WEB_URL:-http://127.0.0.1:8080} https://www.example.com',
+    LINKS: '${WEB_URL:-http://127.0.0.1:8080} https://www.example.com http://blog.local:9001',
   });
 });
 
