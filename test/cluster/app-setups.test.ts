@@ -173,6 +173,22 @@ test('deploys to an app that has no code yet, without its postdeploy script', LO
   expect(await statusOf('empty')).toBe(403);
 });
 
+test("saved config vars do not lead an existing app to the original's add-on", LONG, async () => {
+  const dir = folderWith('rebuilt', { addons: [{ plan: 'kith-redis', as: 'REDIS' }], kith: {} });
+  const vars = join(cluster.dir, 'shop.env');
+  writeFileSync(vars, await cli.run('config --shell -a shop'));
+  await cli.run('apps:create rebuilt --no-remote');
+  const line = `apps:setup ${dir} -a rebuilt --env-file ${vars} --confirm rebuilt`;
+  await cli.run(line);
+  const config = await ash.call<Record<string, string>>('/apps/rebuilt/config-vars');
+  expect(config).toMatchObject({ API_TOKEN: SECRET, REDIS_URL: expect.stringContaining('redis') });
+  expect(readFileSync(vars, 'utf8')).not.toContain(config['REDIS_URL']);
+  const second = await cli.try(line);
+  expect(second.stdout).toContain('Nothing to change');
+  expect(second.stderr).not.toContain('REDIS_URL');
+  await cli.run('apps:destroy rebuilt --confirm rebuilt');
+});
+
 test('a member gets no more than the single commands give', LONG, async () => {
   const { token = '' } = await ash.json<TokenResource>([
     'tokens:create',

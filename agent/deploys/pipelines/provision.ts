@@ -8,7 +8,7 @@ import type { AddonId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Setup } from '../../../src/ledger/pipelines/setup-types.ts';
 import { provisionAddon, type ProvisionParts } from '../../lib/provision-addon.ts';
-import { ENGINES } from '../../../src/lib/databases/engines.ts';
+import { creationOrder } from '../../../src/deploys/builds/heroku-push.ts';
 
 /** Provisions the add-ons of an app.json in order. Ids derive from list positions, so retries add no duplicates. */
 export async function provisionAll(
@@ -18,10 +18,7 @@ export async function provisionAll(
   warn: (text: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  // If the app has both, DATABASE_URL belongs to PostgreSQL.
-  const rank = ({ plan }: AddonWish): number =>
-    Number(findService(parts.addons.services(), plan.split(':')[0] ?? '')?.id === ENGINES.mysql.provider);
-  for (const [at, wish] of [...wishes.entries()].sort(([, a], [, b]) => rank(a) - rank(b))) {
+  for (const [at, wish] of [...wishes.entries()].sort(([, a], [, b]) => creationOrder(a, b))) {
     const plan = offeredPlan(parts.addons.services(), wish.plan, app.name, warn);
     if (plan === null) continue;
     const id = uuidOf('setup-addon', `${app.setup.setup}/${at}`) as AddonId;

@@ -2,6 +2,7 @@
  * A push to Heroku reads neither app.json nor, unless the stack is `container`, a Dockerfile or heroku.yml. Authors keep
  * these files for demonstrations and other tools. Kith leaves them unused too.
  */
+import { ENGINES } from '../../lib/databases/engines.ts';
 import { mysqlAttachmentNames } from '../../lib/databases/mysql-vars.ts';
 import { serviceForHeroku } from '../../lib/databases/heroku-names.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -87,6 +88,13 @@ export function lackingAddons(
     if (at !== -1) spare.splice(at, 1);
     return at === -1;
   });
+}
+
+/** Sorts MySQL last. If an app has both, DATABASE_URL belongs to PostgreSQL. */
+export function creationOrder(one: AddonWish, other: AddonWish): number {
+  const rank = ({ plan }: AddonWish): number =>
+    Number(serviceForHeroku(plan.split(':')[0] ?? '') === ENGINES.mysql.provider);
+  return rank(one) - rank(other);
 }
 
 /**

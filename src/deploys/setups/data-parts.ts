@@ -98,12 +98,17 @@ export function sharePart({ volume, mount, read_only = false }: KithField<'share
     shown: `${volume}${read_only ? ', read-only' : ''}`,
     isVital: true,
     ...(owner !== undefined && { consent: 'apps' }),
-    async set(target) {
+    // Replacing takes two steps. After a refusal of the second, the dynos would write to a disk that does not last.
+    obstacle: (present) =>
+      present === undefined || (present as { readonly volume: string }).volume === volume
+        ? null
+        : `Another volume is there. To replace it, first run \`kith volumes:unshare ${shellQuote(mount)} -a APP\``,
+    async set(target, present) {
       const { api, app } = target;
       const from = volumePath(owner ?? app, name);
       // The old mount ends only if the new volume exists.
       await api.get(from);
-      await unshare(target, mount);
+      if (present === undefined) await unshare(target, mount);
       return api.post(`${from}/shares`, { app, ...placeOf(mount), read_only }, { timeoutMs: MOUNT_MS });
     },
   };

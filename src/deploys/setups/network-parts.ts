@@ -140,7 +140,11 @@ function* portParts({ internal_ports = {}, published_ports = [], names }: KithFi
           throw new PlatformError('conflict', "This host's Kith would open the port to everyone", {
             hint: 'Upgrade the cluster first',
           });
-        return api.post(`${kithPath(app)}/published-ports`, value);
+        const path = `${kithPath(app)}/published-ports` as const;
+        const made = await api.post(path, value);
+        if (made.inside === value.inside && made.proxy_protocol === proxy_protocol) return made;
+        // With `allow`, the API keeps the old inside port and PROXY protocol.
+        return api.post(path, { ...value, allow: undefined, all_hosts: false });
       },
     };
   }

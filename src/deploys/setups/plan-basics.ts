@@ -4,7 +4,7 @@ import { PlatformError } from '../../errors.ts';
 import { serviceForHeroku } from '../../lib/databases/heroku-names.ts';
 import { CONTAINER_STACK, findStack } from '../../stacks.ts';
 import type { AddonWish } from '../builds/app-json.ts';
-import { lackingAddons, ownVar } from '../builds/heroku-push.ts';
+import { creationOrder, lackingAddons, ownVar } from '../builds/heroku-push.ts';
 import { setupConfig } from '../builds/setup-config.ts';
 import { appPath, lookUntil, usedAddons } from './api-calls.ts';
 import { bareBuildpack, stackOf } from './describe-app.ts';
@@ -22,8 +22,9 @@ export async function planBasics(
   return Promise.all([
     planStack(api, app, wanted),
     planBuildpacks(api, app, wanted),
-    planConfig(api, app, wanted, secrets.config ?? {}),
+    // Saved config vars hold the URLs of the earlier add-ons. No release may get those.
     planAddons(api, app, wanted),
+    planConfig(api, app, wanted, secrets.config ?? {}),
   ]);
 }
 
@@ -77,20 +78,19 @@ async function planConfig(
   const { set, missing } = setupConfig({ env }, given);
   const isUnset = (key: string): boolean => !Object.hasOwn(present, key);
   const added = Object.entries(set).filter(([key]) => isUnset(key));
+  const provided = attachments.flatMap((each) => each.config_vars);
   const differing = Object.keys(set).filter(
-    (key) => !isUnset(key) && ![null, present[key]].includes(set[key]),
+    (key) => !isUnset(key) && !provided.includes(key) && ![null, present[key]].includes(set[key]),
   );
-  const named = [
-    ...env.map(({ key }) => key),
-    ...Object.keys(given),
-    ...attachments.flatMap((each) => each.config_vars),
-  ];
+  const named = [...env.map(({ key }) => key), ...Object.keys(given), ...provided];
   const others = Object.keys(present).filter((key) => !named.includes(key));
-  const patch = (to: Target): Promise<unknown> =>
-    to.api.patch(
-      `${appPath(to.app)}/config-vars`,
-      Object.fromEntries(added.map(([key, value]) => [key, value ?? to.newSecret()])),
-    );
+  const patch = async (to: Target): Promise<unknown> => {
+    // A new add-on, or another user, may have set some since the plan.
+    const now = await to.api.get(`${appPath(to.app)}/config-vars`);
+    const due = added.filter(([key]) => !Object.hasOwn(now, key));
+    const vars = Object.fromEntries(due.map(([key, value]) => [key, value ?? to.newSecret()]));
+    return due.length === 0 ? null : to.api.patch(`${appPath(to.app)}/config-vars`, vars);
+  };
   const title = `Set the config vars ${added.map(([key]) => key).join(', ')}`;
   return {
     changes: added.length === 0 ? [] : [change('config:', title, patch)],
@@ -119,7 +119,7 @@ async function planAddons(
   const lacking = lackingAddons(attached, addons);
   const config = app.isNew === true || lacking.length === 0 ? {} : await api.get(`${path}/config-vars`);
   const outside = lacking.filter((wish) => Object.hasOwn(config, ownVar(wish) ?? ''));
-  const due = lacking.filter((wish) => !outside.includes(wish));
+  const due = lacking.filter((wish) => !outside.includes(wish)).sort(creationOrder);
   const services = lacking.length === 0 ? [] : (await api.get('/addon-services')).map(({ name }) => name);
   const serviceOf = ({ plan }: AddonWish): string => plan.split(':')[0] ?? '';
   const isOffered = (wish: AddonWish): boolean =>

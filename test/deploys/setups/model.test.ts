@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { readAppJson } from '../../../src/deploys/builds/app-json.ts';
 import { herokuFields } from '../../../src/deploys/setups/app-json-fields.ts';
 import { applyChanges } from '../../../src/deploys/setups/apply-changes.ts';
@@ -102,6 +102,19 @@ test('what the file lacks is listed and stays', () => {
     titles: [],
     kept: ['routing rule deny: 10.0.0.2', 'container settings of web: pids', 'volume old'],
   });
+});
+
+test('a shared volume is never unmounted for another, or for a change of its rights', async () => {
+  const share = (volume: string, read_only = false) => ({ shares: [{ volume, mount: 'web:/a', read_only }] });
+  expect(compared(share('new/data'), share('old/data'))).toMatchObject({
+    titles: [],
+    warnings: [expect.stringContaining('kith volumes:unshare web:/a')],
+  });
+  const mounted = [{ id: '1', app: { name: 'shop' }, type: 'web', path: '/a' }];
+  const api = { get: async () => mounted, post: vi.fn(), delete: vi.fn() };
+  const [change] = compared(share('old/data'), share('old/data', true)).changes;
+  await change?.apply({ api, app: 'shop' } as unknown as Target);
+  expect([api.post.mock.calls.length, api.delete.mock.calls.length]).toEqual([1, 0]);
 });
 
 test('everything that reaches beyond the app needs consent', () => {

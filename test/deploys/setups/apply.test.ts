@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest';
+import type { ApiClient } from '../../../src/api/client.ts';
+import { kithFields } from '../../../src/deploys/setups/kith-fields.ts';
+import { partsOf } from '../../../src/deploys/setups/parts.ts';
+import { planBasics } from '../../../src/deploys/setups/plan-basics.ts';
+import type { Target } from '../../../src/deploys/setups/setup-types.ts';
+import { startApi, type Harness } from '../../api/harness.ts';
+
+function clientOf(harness: Harness): ApiClient {
+  const call = (method: string) => async (path: string, sent?: unknown) => {
+    const { status, body } = await harness.call(method, path, sent);
+    if (status >= 400) throw Object.assign(new Error(JSON.stringify(body)), { status });
+    return body;
+  };
+  return { get: call('GET'), post: call('POST'), patch: call('PATCH') } as unknown as ApiClient;
+}
+
+test('a published port takes the inside port of a file that also limits it', async () => {
+  await using harness = await startApi();
+  await harness.deployedApp();
+  const api = clientOf(harness);
+  const path = '/kith/apps/blog/published-ports';
+  await api.post(path, { type: 'web', port: 2222, inside: 22, proxy_protocol: true });
+  const kith = kithFields.parse({ published_ports: [{ type: 'web', port: 2222, allow: 'home' }] });
+  for (const part of partsOf({ kith })) await part.set({ api, app: 'blog' } as Target);
+  expect(await api.get(path)).toMatchObject([{ inside: null, proxy_protocol: false, allow: 'home' }]);
+});
+
+test('add-ons come before config vars, PostgreSQL first, and a var that was set meanwhile stays', async () => {
+  await using harness = await startApi();
+  await harness.deployedApp();
+  const api = clientOf(harness);
+  const addons = ['mysql', 'heroku-postgresql'].map((plan) => ({ plan, as: null, options: {} }));
+  const config = { DATABASE_URL: 'postgres://old', MODE: 'live' };
+  const plans = await planBasics(api, { name: 'blog' }, { addons, kith: {} }, { config });
+  const changes = plans.flatMap((each) => each.changes ?? []);
+  expect(changes.map(({ title }) => title)).toEqual([
+    'Create the add-on heroku-postgresql',
+    'Create the add-on mysql',
+    'Set the config vars DATABASE_URL, MODE',
+  ]);
+  await api.patch('/apps/blog/config-vars', { DATABASE_URL: 'postgres://new' });
+  await changes.at(-1)?.apply({ api, app: 'blog' } as Target);
+  expect(await api.get('/apps/blog/config-vars')).toEqual({ DATABASE_URL: 'postgres://new', MODE: 'live' });
+});
