@@ -133,6 +133,10 @@ test('a copy whose vars point to an outside database names them, and stays stopp
   const output = await said(['apps:copy', 'crm', 'crm-staging']);
   expect(output).toMatch(/outside the copy: ORDERS.*stays stopped/s);
   expect(output).not.toMatch(/secret|Running release command/);
+  await kith('config:set -a crm-staging MODE=trial');
+  expect(await ash.call('/apps/crm-staging/formation')).not.toContainEqual(
+    expect.objectContaining({ quantity: 1 }),
+  );
   expect(await ash.dynos('crm-staging')).toEqual([]);
   for (const app of ['crm', 'shop', 'shop-staging']) await kith(`ps:scale web=0 -a ${app}`);
 });
