@@ -3,7 +3,7 @@ import type { BackupParts } from './parts.ts';
 
 const ARRIVAL_MS = 10_000;
 
-/** Waits for a backup's record, because a request can reach this host before the op does. */
+/** Waits for the record of a backup, a volume or a folder, because a request can reach this host before the op does. */
 export async function arrived<T>(
   { localPeer, closing, name }: BackupParts,
   find: () => T | undefined,
@@ -11,7 +11,7 @@ export async function arrived<T>(
   await localPeer.when(() => find() !== undefined, { withinMs: ARRIVAL_MS, signal: closing });
   const found = find();
   if (found !== undefined) return found;
-  throw new PlatformError('unavailable', `The record of that backup has not reached "${name}" yet`, {
-    hint: 'Check `kith backups` in a moment',
+  throw new PlatformError('unavailable', `The record of that data has not reached "${name}" yet`, {
+    hint: 'Try again in a moment',
   });
 }

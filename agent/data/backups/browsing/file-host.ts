@@ -39,13 +39,12 @@ import { collectMatches, findOnDisk, lookUp, type OnFound } from './find-entries
 import { deleteEntry, renameEntry, undeleteEntry } from './move-entry.ts';
 import { mustStandAlone } from '../../lib/must-stand-alone.ts';
 import { isWrapper } from './trash-wrappers.ts';
+import { arrived } from '../arrived.ts';
 import { addMissing, mustAccept, type WriteTarget, writeUpload } from './write-file.ts';
 
 export type BrowserParts = BackupParts & { readonly volumeAccess: VolumeAccess };
 type Pack = (source: DiskSource, path: string) => Promise<Readable>;
 
-/** Time for another peer's op to arrive. */
-const ARRIVAL_MS = 10_000;
 /** Outlasts the time for which a restarted voter abstains. */
 const LEASE_WAIT_MS = PROMISE_MS + 5_000;
 /** Each keeps its unpacked files on the disk until it ends. */
@@ -278,15 +277,9 @@ export class FileHost {
     return { warnings: isSafe ? [] : ['The live copy does not have this change yet'] };
   }
 
-  async #find(id: string): Promise<FileSource> {
-    const { localPeer, closing, name } = this.#parts;
-    const find = (): FileSource | undefined => findFileSource(localPeer.view(), presentOf(this.#parts), id);
-    await localPeer.when(() => find() !== undefined, { withinMs: ARRIVAL_MS, signal: closing });
-    const source = find();
-    if (source !== undefined) return source;
-    throw new PlatformError('unavailable', `The host "${name}" does not know these files yet`, {
-      hint: 'Try again in a moment',
-    });
+  #find(id: string): Promise<FileSource> {
+    const parts = this.#parts;
+    return arrived(parts, () => findFileSource(parts.localPeer.view(), presentOf(parts), id));
   }
 
   #rootOf({ folder }: DiskSource): string {

@@ -39,11 +39,10 @@ import {
   readingReply,
   restoreReply,
 } from './folder-service.ts';
+import { arrived } from '../arrived.ts';
 import { reachFolder } from './reach-folder.ts';
 import { untilProbed } from '../../../lib/waiting/until-probed.ts';
 
-/** Time for another peer's op to arrive. */
-const ARRIVAL_MS = 10_000;
 /** Allows for a disk that spins up. */
 const ANSWER_MS = 45_000;
 
@@ -148,7 +147,7 @@ export class AgentFolderBackups implements FolderBackups {
     const { localPeer } = parts;
     if (asked.do === 'progress') return this.#restoring.get(asked.name)?.() ?? null;
     if (asked.do === 'read') {
-      const repository = await this.#arrived(() => {
+      const repository = await arrived(this.#parts, () => {
         const schedule = localPeer.view().backups.schedules.get(asked.schedule);
         return schedule?.repository === asked.repository ? (repositoryOf(schedule) ?? undefined) : undefined;
       });
@@ -156,14 +155,14 @@ export class AgentFolderBackups implements FolderBackups {
       using job = this.#running.start(asked.schedule);
       return await this.#read(asked, repository, job);
     }
-    await this.#arrived(() => localPeer.view().folders.get(asked.name)?.get(localPeer.self));
+    await arrived(this.#parts, () => localPeer.view().folders.get(asked.name)?.get(localPeer.self));
     if (asked.do === 'restore') return { ...UNUSED_RESTORE_FIELDS, ...(await this.#restore(asked)) };
     const { calls, root } = await reachFolder(parts, asked.name);
     return asked.do === 'check' ? null : await calls.lookUp(root, asked.paths);
   }
 
   async #restore(asked: FolderRestore): Promise<RestoredFiles> {
-    const backup = await this.#arrived(() =>
+    const backup = await arrived(this.#parts, () =>
       folderBackups(this.#parts.localPeer.view(), asked.name).find(
         ({ snapshot }) => snapshot.id === asked.snapshot,
       ),
@@ -201,19 +200,5 @@ export class AgentFolderBackups implements FolderBackups {
     await untilProbed(this.#parts, peer);
     mustReachPeer(this.#parts, peer);
     return askPeer(mesh, peer, folderService, request, { withinMs, host, signal: closing });
-  }
-
-  async #arrived<T>(find: () => T | undefined): Promise<T> {
-    const { localPeer, closing, name } = this.#parts;
-    await localPeer.when(() => find() !== undefined, { withinMs: ARRIVAL_MS, signal: closing });
-    const found = find();
-    if (found !== undefined) return found;
-    throw new PlatformError(
-      'unavailable',
-      `The record of that folder or backup has not reached "${name}" yet`,
-      {
-        hint: 'Try again in a moment',
-      },
-    );
   }
 }
