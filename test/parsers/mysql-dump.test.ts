@@ -11,7 +11,7 @@ import { parseTarget, replacementFor } from '../../src/data/databases/mysql/targ
 import { chunksOf, cuts, damaged, orRefusal, SEEDED, textOf } from './inputs.ts';
 
 const targetOf = (version: string, names: string) =>
-  parseTarget([version, ...names.split(' ').map((name) => `utf8mb4_${name}\tutf8mb4`)].join('\n'));
+  parseTarget([[version], ...names.split(' ').map((name) => [`utf8mb4_${name}`, 'utf8mb4'])]);
 const MARIADB = targetOf('10.11.6-MariaDB', 'bin nopad_bin uca1400_nopad_ai_ci uca1400_german2_nopad_ai_ci');
 const OLD_MARIADB = targetOf('10.5.1-MariaDB', 'bin nopad_bin unicode_520_nopad_ci swedish_ci');
 const MYSQL = targetOf('8.4.2', 'bin 0900_bin 0900_ai_ci sv_0900_ai_ci general_ci');
@@ -50,8 +50,6 @@ test("a dump of MySQL 8 keeps its lines and rows, and loses the old server's par
   expect(sql).not.toMatch(/GTID|LOG_BIN|CREATE DATABASE|^USE|`root`|[=] ?utf8mb4_0900|shop\.orders/m);
   expect(report).toEqual({
     tables: ['customers', "odd;'name", 'orders'],
-    views: ['loud'],
-    filled: [],
     hasRows: true,
     warnings: ['The server lacks the collation utf8mb4_0900_ai_ci, so Kith used utf8mb4_uca1400_nopad_ai_ci'],
   });

@@ -8,6 +8,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { LOAD_ARGS, readDump } from '../../../src/data/databases/mysql/read-dump.ts';
+import { parseRows } from '../../../src/data/databases/mysql/sql-text.ts';
 import { parseTarget, TARGET_SQL } from '../../../src/data/databases/mysql/target.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
 
@@ -58,7 +59,10 @@ beforeEach(
 
 /** Loads as a user who owns only one database. @returns the client's errors */
 async function load(file: Buffer, tables?: readonly string[]): Promise<string> {
-  const { sql } = readDump(Readable.from([file]), { target: parseTarget(query(TARGET_SQL)), tables });
+  const { sql } = readDump(Readable.from([file]), {
+    target: parseTarget(parseRows(`${query(TARGET_SQL)}\n`)),
+    tables,
+  });
   return spawnSync('mariadb', [...login('app'), ...LOAD_ARGS, 'app'], {
     input: await buffer(sql),
   }).stderr.toString();

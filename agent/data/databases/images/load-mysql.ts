@@ -5,6 +5,7 @@
 import { unpacked } from '../../../../outside/unpacked.ts';
 import { mustBeMeant } from '../../../../src/data/databases/mysql/plan-swap.ts';
 import { checkDump, readDump } from '../../../../src/data/databases/mysql/read-dump.ts';
+import { noTables } from '../../../../src/data/databases/mysql/refusal.ts';
 import { dropSql } from '../../../../src/data/databases/mysql/stored-objects.ts';
 import { parseTarget, TARGET_SQL } from '../../../../src/data/databases/mysql/target.ts';
 import { messageOf, PlatformError } from '../../../../src/errors.ts';
@@ -23,19 +24,14 @@ const FINISH_MS = 60_000;
 export function loadMysql(load: DatabaseLoad): Promise<readonly string[]> {
   const { dyno, survey } = load;
   const tools: MysqlTools = {
-    start(program, args, login) {
+    start(args, login) {
       // The dyno can also read a password that Kith does not know.
-      const who =
-        login === null
-          ? survey.isAdmin
-            ? 'admin'
-            : 'app'
-          : login.user === dyno.server.login.user
-            ? 'app'
-            : 'given';
-      const env =
-        who === 'given' && login !== null ? { KITH_USER: login.user, KITH_PASSWORD: login.password } : {};
-      return dyno.start(program, '', [who, ...args], env);
+      if (login === null || login.user === dyno.server.login.user)
+        return dyno.start('client', '', [login === null && survey.isAdmin ? 'admin' : 'app', ...args]);
+      return dyno.start('client', '', ['given', ...args], {
+        KITH_USER: login.user,
+        KITH_PASSWORD: login.password,
+      });
     },
   };
   return survey.isAdmin ? loadAsAdmin(load, tools) : loadInPlace(load, tools);
@@ -69,9 +65,7 @@ async function loadInPlace(load: DatabaseLoad, tools: MysqlTools): Promise<reado
   const { signal } = dyno;
   const only = load.tables.length > 0 ? { tables: load.tables } : {};
   using session = await MysqlSession.open(tools, signal);
-  const target = parseTarget(
-    (await session.query(`${TARGET_SQL};`, signal)).map((row) => `${row.join('\t')}\n`).join(''),
-  );
+  const target = parseTarget(await session.query(TARGET_SQL, signal));
   const before = await readContents(session, database, signal);
   const names = before.tables.map(({ name }) => name);
   // Each reading of a copy starts its server again.
@@ -112,10 +106,7 @@ async function loadInPlace(load: DatabaseLoad, tools: MysqlTools): Promise<reado
 /** Finds what it can before anything changes. */
 async function mustFit({ read, tables, reset }: DatabaseLoad, present: readonly string[]): Promise<void> {
   const { tables: dumped, hasRows } = await checkDump(unpacked(read()), tables.length > 0 ? { tables } : {});
-  if (dumped.length === 0)
-    throw new PlatformError('invalid_params', 'The dump creates no tables', {
-      hint: 'Nothing was changed. Create a dump with `mysqldump DATABASE`',
-    });
+  if (dumped.length === 0) throw noTables();
   const lacked = present.filter((name) => !dumped.includes(name));
   const emptied = hasRows ? [] : present.filter((name) => dumped.includes(name));
   if (reset !== true) mustBeMeant(reset === null && tables.length === 0 ? lacked : [], emptied);

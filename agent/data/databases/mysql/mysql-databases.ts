@@ -20,17 +20,20 @@ import type {
 import { ENGINES } from '../../../../src/lib/databases/engines.ts';
 import { databaseOf } from '../../../../src/lib/databases/mysql-vars.ts';
 import { rolesOf, usernameOf } from '../postgres/postgres-roles.ts';
+import type { Running } from '../program.ts';
 import { FIRST_GENERATION, type SecretMaker } from '../secret-maker.ts';
 import type { ServerDyno, ServerDynoAt } from '../server-dyno.ts';
 import { readTables } from './mysql-contents.ts';
-import { dumpDatabase } from './mysql-dump.ts';
+import { dumpDatabase, type DumpTools } from './mysql-dump.ts';
 import { loadDatabase } from './mysql-load.ts';
 import { dropScratch, scratchOf } from './mysql-scratch.ts';
-import { MysqlSession, type MysqlLogin, type MysqlTools, type Rows } from './mysql-session.ts';
+import { MysqlSession, type MysqlLogin, type Rows } from './mysql-session.ts';
 
 const ID = ENGINES.mysql.provider;
 /** No password has this hash. */
 const LOCKED = `IDENTIFIED BY PASSWORD '*${'0'.repeat(40)}' ACCOUNT LOCK`;
+/** The connection stays inside the dyno, so it needs no encryption. */
+const CONNECT = ['--no-defaults', '--protocol=tcp', '--host=127.0.0.1', '--skip-ssl'];
 /** The file has no name, so it goes away with the program. */
 const SPOOL = 'f=$(mktemp) && exec 3>"$f" 4<"$f" && rm "$f" && "$@" >&3 && exec cat <&4';
 
@@ -163,7 +166,7 @@ export class MysqlDatabases {
   }
 
   /** @param addon an add-on's URL, which must lead to the provider's server */
-  #tools(addon?: URL): MysqlTools {
+  #tools(addon?: URL): DumpTools {
     const server = this.#server();
     if (addon !== undefined && addon.host !== server.host)
       throw new PlatformError(
@@ -186,25 +189,17 @@ export class MysqlDatabases {
   }
 }
 
-/** The connection stays inside the dyno, so it needs no encryption. */
-export function toolsIn(dyno: ServerDyno, admin: MysqlLogin): MysqlTools {
-  const connect = ({ user }: MysqlLogin): readonly string[] => [
-    '--no-defaults',
-    '--protocol=tcp',
-    '--host=127.0.0.1',
-    '--skip-ssl',
-    `--user=${user}`,
-  ];
+export function toolsIn(dyno: ServerDyno, admin: MysqlLogin): DumpTools {
+  const run = (
+    [program = '', ...front]: readonly string[],
+    args: readonly string[],
+    { user, password }: MysqlLogin,
+  ): Promise<Running> =>
+    dyno.start(program, [...front, ...CONNECT, `--user=${user}`, ...args], { MYSQL_PWD: password });
   return {
-    start(program, args, login) {
-      const who = login ?? admin;
-      const path = program === 'dump' ? 'mariadb-dump' : 'mariadb';
-      return dyno.start(path, [...connect(who), ...args], { MYSQL_PWD: who.password });
-    },
-    startSpooledDump: (args) =>
-      dyno.start('sh', ['-c', SPOOL, 'sh', 'mariadb-dump', ...connect(admin), ...args], {
-        MYSQL_PWD: admin.password,
-      }),
+    start: (args, login) => run(['mariadb'], args, login ?? admin),
+    startDump: (args, isSpooled) =>
+      run([...(isSpooled ? ['sh', '-c', SPOOL, 'sh'] : []), 'mariadb-dump'], args, admin),
   };
 }
 

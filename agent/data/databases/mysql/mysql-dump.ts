@@ -7,13 +7,18 @@ import { readContents } from './mysql-contents.ts';
 import { heldByLoads, holdWriters } from './mysql-hold.ts';
 import { MysqlSession, type MysqlTools } from './mysql-session.ts';
 
+export type DumpTools = MysqlTools & {
+  /** @param isSpooled runs the program into a file beside the server, and prints that file afterwards */
+  startDump(args: readonly string[], isSpooled: boolean): Promise<Running>;
+};
+
 const DUMP = [
+  '--single-transaction',
   '--hex-blob',
   '--skip-triggers',
   '--no-tablespaces',
   '--default-character-set=utf8mb4',
   '--max-allowed-packet=1G',
-  '--loose-set-gtid-purged=OFF',
 ];
 const HEAD_BYTES = 256;
 /** Only a recent MariaDB client accepts the line about its sandbox. */
@@ -27,7 +32,7 @@ const WAITING = `SELECT 1 FROM information_schema.processlist
  * @throws PlatformError before the first byte, if it cannot log in or read the database
  */
 export async function dumpDatabase(
-  tools: MysqlTools,
+  tools: DumpTools,
   database: string,
   signal: AbortSignal,
 ): Promise<AsyncIterable<Uint8Array>> {
@@ -36,7 +41,7 @@ export async function dumpDatabase(
 }
 
 async function* dumpChunks(
-  tools: MysqlTools,
+  tools: DumpTools,
   database: string,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
@@ -46,13 +51,11 @@ async function* dumpChunks(
   const unsafe = tables
     .filter(({ name, type, engine }) => engine !== 'InnoDB' && type !== 'SEQUENCE' && !held.includes(name))
     .map(({ name }) => name);
-  const locksItself = unsafe.length > 0 && tools.isLimited === true;
-  const holds = unsafe.length > 0 && !locksItself;
+  const holds = unsafe.length > 0;
   // The program would write each view with its definer.
   const views = [...objects.flatMap(({ type, name }) => (type === 'VIEW' ? name : [])), ...brokenViews];
   const args = [
     ...DUMP,
-    locksItself ? '--lock-tables' : '--single-transaction',
     ...(tables.some(({ type }) => type === 'SYSTEM VERSIONED') ? ['--loose-dump-history'] : []),
     // A table's lock would keep the load from the sequence in its default.
     ...(tables.some(({ type }) => type === 'SEQUENCE') ? ['--skip-add-locks'] : []),
@@ -60,24 +63,23 @@ async function* dumpChunks(
     '--',
     database,
   ];
-  if (holds) await holdWriters(session, database, unsafe, signal);
-  // A slow download must not keep the writers waiting.
-  const spool = holds ? tools.startSpooledDump?.bind(tools) : undefined;
+  await holdWriters(session, database, unsafe, signal);
   const state: { released?: Promise<void> } = {};
   const release = (): Promise<void> => (state.released ??= unlock(session, signal));
   const isBusy = async (): Promise<boolean> =>
-    spool !== undefined &&
+    holds &&
     state.released === undefined &&
     (await session.query(WAITING, signal).catch(() => [[]])).length === 0;
   const start = async (): Promise<Running> => {
-    const running = await (spool?.(args) ?? tools.start('dump', args, null));
+    // A slow download must not keep the writers waiting.
+    const running = await tools.startDump(args, holds);
     // The reader may never come back.
     running.ended.then(release).catch(() => {});
     return running;
   };
   using program = await Program.start('The dump', start, signal, isBusy);
   const { head, tail } = await peek(program.output(), HEAD_BYTES);
-  if (!holds || spool !== undefined) await release();
+  await release();
   const skipped = HEAD.exec(head.toString('latin1', 0, HEAD_BYTES))?.[0].length;
   if (skipped === undefined) {
     // Not a dump, so the program failed. Reading to the end throws its error.
@@ -87,7 +89,6 @@ async function* dumpChunks(
   const notes = brokenViews.map((view) => `-- Left out the broken view ${JSON.stringify(view)}\n`);
   yield Buffer.from(`${FIRST_LINE}\n${notes.join('')}`);
   yield* joined(head.subarray(skipped), tail);
-  await release();
   yield Buffer.from(`${objectsScript(objects)}\n${LAST_LINE}\n`);
 }
 

@@ -20,6 +20,7 @@ import {
   type Swap,
 } from '../../../../src/data/databases/mysql/plan-swap.ts';
 import { readDump } from '../../../../src/data/databases/mysql/read-dump.ts';
+import { noTables } from '../../../../src/data/databases/mysql/refusal.ts';
 import { parseClientError, quoteName, quoteText } from '../../../../src/data/databases/mysql/sql-text.ts';
 import { dropSql, objectsScript } from '../../../../src/data/databases/mysql/stored-objects.ts';
 import { parseTarget, TARGET_SQL } from '../../../../src/data/databases/mysql/target.ts';
@@ -100,11 +101,10 @@ export async function loadDatabase(
 
 async function runDump(job: Job, source: AsyncIterable<Uint8Array>): Promise<readonly string[]> {
   const { tools, admin, scratch, signal, tables } = job;
-  const facts = await admin.query(`${TARGET_SQL};`, signal);
-  const target = parseTarget(facts.map((row) => `${row.join('\t')}\n`).join(''));
+  const target = parseTarget(await admin.query(TARGET_SQL, signal));
   const dump = readDump(source, { target, ...(tables !== undefined && { tables }) });
   const login = await makeScratch(admin, scratch, signal);
-  const start = () => tools.start('client', [...CLIENT_ARGS, `--database=${scratch.loaded}`], login);
+  const start = () => tools.start([...CLIENT_ARGS, `--database=${scratch.loaded}`], login);
   // No other session locks the scratch database, so a silent client is building an index.
   using client = await Program.start('The load', start, signal, () => Promise.resolve(true));
   await client.consume(dump.sql).catch((error: unknown) => {
@@ -130,10 +130,7 @@ function explained(error: unknown, { loaded }: Scratch): unknown {
 }
 
 async function mustFit(job: Job, loaded: Contents, { incoming, outgoing, lacked }: Swap): Promise<void> {
-  if (incoming.length === 0 && loaded.objects.length === 0)
-    throw new PlatformError('invalid_params', 'The dump creates no tables', {
-      hint: 'Nothing was changed. Create a dump with `mysqldump DATABASE`',
-    });
+  if (incoming.length === 0 && loaded.objects.length === 0) throw noTables();
   if (job.resets === true) return;
   const hasRows = (await withRows(job, job.scratch.loaded, incoming)).length > 0;
   const emptied = hasRows ? [] : await withRows(job, job.database, outgoing);

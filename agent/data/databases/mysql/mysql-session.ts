@@ -7,14 +7,10 @@ import { LOAD_ARGS } from '../../../../src/data/databases/mysql/read-dump.ts';
 
 export type MysqlLogin = { readonly user: string; readonly password: string };
 
-/** The client programs of one MariaDB or MySQL server. */
+/** The client of one MariaDB or MySQL server. */
 export type MysqlTools = {
   /** Puts the options for the connection before `args`. A null login means the most powerful one that it has. */
-  start(program: 'client' | 'dump', args: readonly string[], login: MysqlLogin | null): Promise<Running>;
-  /** Runs the dump program into a file beside the server, and prints that file afterwards. */
-  startSpooledDump?(args: readonly string[]): Promise<Running>;
-  /** Set if that login has rights only on its own database. It can then dump, but `loadDatabase` needs more. */
-  readonly isLimited?: boolean;
+  start(args: readonly string[], login: MysqlLogin | null): Promise<Running>;
 };
 
 export type Rows = readonly (readonly string[])[];
@@ -47,7 +43,7 @@ export class MysqlSession implements Disposable {
   ): Promise<MysqlSession> {
     signal.throwIfAborted();
     const all = [...CLIENT_ARGS, '--skip-column-names', '--unbuffered', ...args];
-    const session = new MysqlSession(await tools.start('client', all, login));
+    const session = new MysqlSession(await tools.start(all, login));
     await session.query(SETTINGS, signal);
     return session;
   }

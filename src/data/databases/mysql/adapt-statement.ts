@@ -15,7 +15,7 @@ const BEFORE_OBJECT = new Set(
 );
 
 /** The definer is an account of the old server, and only an administrator may name another account than their own. */
-export function replaceDefiner(statement: Statement, { kindAt }: Subject, definer: string | undefined): void {
+export function removeDefiner(statement: Statement, { kindAt }: Subject): void {
   const at = statement.tokens
     .slice(0, kindAt)
     .findIndex(({ key }, i) => key === 'DEFINER' && statement.key(i + 1) === '=');
@@ -24,7 +24,6 @@ export function replaceDefiner(statement: Statement, { kindAt }: Subject, define
   if (statement.key(last + 1) === '(') last += 2;
   while (last + 2 < kindAt && ['@', '.', '-'].includes(statement.key(last + 1))) last += 2;
   statement.remove(at, last);
-  if (definer !== undefined) statement.replace(at, `DEFINER=${definer}`);
 }
 
 export function replaceCollations(statement: Statement, target: Target, warn: Warn): void {

@@ -4,10 +4,10 @@ import { visibleText } from '../../../lib/text/visible-text.ts';
 import {
   adaptTable,
   isUserVariable,
+  removeDefiner,
   removeIdleModes,
   removeQualifiers,
   replaceCollations,
-  replaceDefiner,
 } from './adapt-statement.ts';
 import { clientCommand, cutOff, postgresDump, refusal } from './refusal.ts';
 import { Statement } from './statement.ts';
@@ -20,16 +20,11 @@ export type DumpOptions = {
   readonly target?: Target | undefined;
   /** Load only these tables, with their rows, indexes and triggers. */
   readonly tables?: readonly string[] | undefined;
-  /** The SQL that replaces the account in each DEFINER. By default, the account that loads the dump does. */
-  readonly definer?: string | undefined;
 };
 
 export type DumpReport = {
   /** All tables that the dump creates, even if only some are loaded. */
   readonly tables: readonly string[];
-  readonly views: readonly string[];
-  /** The tables that get rows, but that the dump does not create. */
-  readonly filled: readonly string[];
   readonly hasRows: boolean;
   /** What was adapted or left out, if the user may notice it. */
   readonly warnings: readonly string[];
@@ -64,9 +59,7 @@ export class DumpEditor {
 
   readonly #options: DumpOptions;
   readonly #tables = new Set<string>();
-  readonly #views = new Set<string>();
   readonly #objects = new Set<string>();
-  readonly #filled = new Set<string>();
   #hasRows = false;
   readonly #warnings = new Set<string>();
   /** Those that statements use. */
@@ -162,8 +155,7 @@ export class DumpEditor {
   }
 
   report(): DumpReport {
-    const [tables, views, filled] = [[...this.#tables], [...this.#views], [...this.#filled]];
-    return { tables, views, filled, hasRows: this.#hasRows, warnings: [...this.#warnings] };
+    return { tables: [...this.#tables], hasRows: this.#hasRows, warnings: [...this.#warnings] };
   }
 
   #noteDatabase({ verb, kind, named }: Subject): void {
@@ -201,9 +193,8 @@ export class DumpEditor {
     const { verb, kind, kindAt, named } = subject;
     if (named === null) return '';
     const { name } = named;
-    if (this.#objects.size + this.#filled.size > OBJECTS_MAX)
+    if (this.#objects.size > OBJECTS_MAX)
       throw refusal(`The dump has more than ${OBJECTS_MAX} tables`, 'Load it in parts');
-    if (['INSERT', 'REPLACE'].includes(verb) && !this.#objects.has(name)) this.#filled.add(name);
     if (verb === 'DROP' && kind === 'TABLE') this.#dropped = name;
     if (verb !== 'CREATE' || !['TABLE', 'VIEW', 'SEQUENCE'].includes(kind)) return '';
     const isNew = !this.#objects.has(name);
@@ -211,7 +202,6 @@ export class DumpEditor {
     // Old dumps create a table as a stand-in for each view, inside a comment with a version.
     if (kind === 'VIEW' || bytes.toString('latin1', 0, 8) === '/*!50001') {
       this.#tables.delete(name);
-      this.#views.add(name);
       return '';
     }
     if (kind !== 'TABLE' || statement.key(kindAt - 1) === 'TEMPORARY') return '';
@@ -243,8 +233,8 @@ export class DumpEditor {
   }
 
   #adapt(statement: Statement, subject: Subject): void {
-    const { target, definer } = this.#options;
-    replaceDefiner(statement, subject, definer);
+    const { target } = this.#options;
+    removeDefiner(statement, subject);
     removeQualifiers(statement, this.#ownNames, this.#objects);
     if (target === undefined) return;
     replaceCollations(statement, target, this.warn);

@@ -8,6 +8,13 @@ export function cutOff(evidence: string, hint: string = 'Export or copy it again
   return refusal(`The dump is cut off: ${evidence}`, hint);
 }
 
+export function noTables(): PlatformError {
+  return refusal(
+    'The dump creates no tables',
+    'Nothing was changed. Create a dump with `mysqldump DATABASE`',
+  );
+}
+
 export function postgresDump(): PlatformError {
   return refusal(
     'The file is a dump of PostgreSQL, not of MySQL',

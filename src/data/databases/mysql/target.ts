@@ -6,9 +6,9 @@ export type Target = {
   readonly collations: ReadonlySet<string>;
 };
 
-/** Needs no privilege. Run it with `--batch --skip-column-names`. */
+/** Needs no privilege. */
 export const TARGET_SQL =
-  'SELECT VERSION(); SELECT * FROM information_schema.COLLATION_CHARACTER_SET_APPLICABILITY';
+  'SELECT VERSION(); SELECT * FROM information_schema.COLLATION_CHARACTER_SET_APPLICABILITY;';
 
 /** Languages as MySQL 8 abbreviates them, and as MariaDB spells them. */
 const LANGUAGES = (
@@ -21,10 +21,9 @@ const LANGUAGES = (
 const UNICODE_9 = /^(?:(\w+)_)?0900_(a[is]_c[is])(?:_ks)?$/;
 const UNICODE_14 = /^uca1400_(?:(?!nopad_)([a-z2]+)_)?(?:nopad_)?(a[is]_c[is])$/;
 
-export function parseTarget(output: string): Target {
-  const [version = '', ...rows] = output.trim().split(/\r?\n/);
+export function parseTarget([[version = ''] = [], ...rows]: readonly (readonly string[])[]): Target {
   // From MariaDB 10.10, the first column has short names, and the third the full ones.
-  const names = rows.map((row) => row.split('\t')).map(([short = '', , full]) => plainName(full ?? short));
+  const names = rows.map(([short = '', , full]) => plainName(full ?? short));
   return { isMariadb: /mariadb/i.test(version), major: Number.parseInt(version), collations: new Set(names) };
 }
 
