@@ -118,7 +118,6 @@ const OWN_LOOPS = {
   'ends with one job': [
     'data/backups/{folder-helper/folder-helper,host-folders/hold-databases}.ts',
     'boot/joining/{join-status,refill-store}.ts',
-    'data/databases/mysql/mysql-load.ts',
     'data/backups/{cluster/watching-hosts,test-restores/within-budget}.ts',
     '{lib/waiting/unless-late,dynos/one-offs/end-dyno,peer/dyno-manager}.ts',
     'deploys/{builds/release-slug,release-phase/release-runner}.ts',

@@ -5,6 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { scratchOf } from '../../agent/data/databases/mysql/mysql-scratch.ts';
 import { ProgramRegistry } from '../../scripts/catalogue/program-registry.ts';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { must, type Ran } from '../../scripts/lib/kith.ts';
@@ -188,7 +189,11 @@ describe.each(SERVERS)('$name', ({ name, engine, path, query, more, vars }) => {
 
   test('one table comes back from a backup, and the others stay', LONG, async () => {
     await sql(live, "UPDATE posts SET title = 'Oops'; UPDATE notes SET id = 8");
-    await birch.kith(['backups:restore', backup(), '--table', 'posts', '--confirm', 'data'], WITHIN);
+    const topic = name === 'postgres' ? 'pg' : 'mysql';
+    await birch.kith(
+      [`${topic}:backups:restore`, backup(), '--table', 'posts', '-a', live, '--confirm', live],
+      WITHIN,
+    );
     expect(await sql(live, 'SELECT concat(title, id) FROM titles, notes')).toBe('Plums8');
   });
 
@@ -216,6 +221,26 @@ describe.each(SERVERS)('$name', ({ name, engine, path, query, more, vars }) => {
         await sql(copy, 'SET ROLE site; DELETE FROM notes; SET ROLE reader; SELECT title FROM posts'),
       ).toBe('Plums');
       expect((await restore(backups.get('mariadb') ?? '', copy)).stderr).toContain('which runs PostgreSQL');
+    });
+
+  if (name === 'postgres')
+    test('a dropped table comes back for its role, and so does a dropped database', LONG, async () => {
+      await sql(copy, 'DROP TABLE notes');
+      must(await restore(backup(), copy, '--table', 'notes'));
+      expect(await sql(copy, 'SET ROLE site; SELECT id FROM notes')).toBe('7');
+      const drop = "psql -h 127.0.0.1 -U test template1 -c 'DROP DATABASE test'";
+      await ash.kith(['ps:exec', '-a', copy, '--dyno', 'worker.1', `PGPASSWORD=$POSTGRES_PASSWORD ${drop}`]);
+      expect(must(await restore(backup(), copy)).stderr).toContain('Created the database');
+      expect(await sql(copy, 'SELECT title FROM titles')).toBe('Plums');
+    });
+  else
+    test('a dump without rows is refused, and one during a load lacks its temporary data', LONG, async () => {
+      expect(await load(copy, 'CREATE TABLE posts (id int);', '?reset=false')).toContain('has no rows');
+      const scratch = scratchOf('live').loaded;
+      const make = `CREATE DATABASE ${scratch}; CREATE TABLE ${scratch}.half (n int)`;
+      const root = `MYSQL_PWD=$MARIADB_ROOT_PASSWORD$MYSQL_ROOT_PASSWORD ${name} --no-defaults -uroot${name === 'mysql' ? ' -h127.0.0.1' : ''}`;
+      await ash.kith(['ps:exec', '-a', live, '--dyno', 'worker.1', `${root} -e '${make}'`]);
+      expect(await dump(live)).toMatch(/^(?![^]*(?:half|CREATE DATABASE))[^]*Plums/);
     });
 
   if (name === 'mariadb')

@@ -5,11 +5,13 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { MysqlDatabases } from '../../../agent/data/databases/mysql/mysql-databases.ts';
 import { scratchOf } from '../../../agent/data/databases/mysql/mysql-scratch.ts';
 import { startHere } from '../../../agent/data/databases/program.ts';
+import { openedCopy } from '../../../agent/data/backups/sql-copies/opened-copy.ts';
 import { openDatabase } from '../../../agent/data/backups/test-restores/open-database.ts';
 import { runInIsolatedSandbox } from '../../../agent/dynos/runtimes/process/run-isolated.ts';
 import type { AddonId } from '../../../src/ids.ts';
@@ -18,9 +20,13 @@ import { ServiceProcess } from '../services/service-process.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 240_000 });
 const { signal } = new AbortController();
+const SANDBOX = { sandbox: { kind: 'bubblewrap' }, cgroups: null } as const;
+const runtime = { runIsolated: runInIsolatedSandbox.bind(null, SANDBOX) };
 let service: ServiceProcess;
 let provider: MysqlDatabases;
 let admin: AddonConfig;
+/** Runs before each of the provider's programs starts. */
+let onStart: (args: readonly string[]) => unknown;
 
 const SHOP = `
 CREATE TABLE customers (id INT PRIMARY KEY, name TEXT, photo BLOB);
@@ -95,17 +101,23 @@ beforeAll(async () => {
   service = await ServiceProcess.make('mysql');
   service.start();
   await service.opened();
+  mkdirSync(join(service.volume, 'tmp'), { recursive: true });
   const server = `mysql://kith:${encodeURIComponent(service.password)}@kith.internal:${service.port}`;
   admin = { DATABASE_URL: server };
   provider = new MysqlDatabases(
     () => ({ server }),
     (owner, generation) => `${owner}-${generation}`,
     () => ({
-      start: async (program, args, env) =>
-        startHere(program, args, { ...env, MYSQL_TCP_PORT: String(service.port) }),
+      async start(program, args, env) {
+        await onStart(args);
+        // As in Docker, only the volume has room for a large file.
+        const folders = { HOME: service.home, TMPDIR: join(service.home, 'absent') };
+        return startHere(program, args, { ...env, ...folders, MYSQL_TCP_PORT: String(service.port) });
+      },
     }),
   );
 });
+beforeEach(() => void (onStart = () => {}));
 afterAll(() => service[Symbol.asyncDispose]());
 
 test("an add-on's user reaches only its own database, within its plan", async () => {
@@ -273,6 +285,64 @@ test('writers wait while the present data is saved, and an open transaction does
   expect(sql(config, USE_ALL)).toBe(USED);
 });
 
+test('a slow attempt to end blockers spares the dump for the trash', async () => {
+  const { config } = await addon(`CREATE TABLE a (filler TEXT); CREATE TABLE z (n INT);
+    INSERT INTO a SELECT REPEAT('x', 1000) FROM seq_1_to_30000;`);
+  using blocker = await session(config, 'BEGIN; INSERT INTO z VALUES (2);');
+  const dumping = Promise.withResolvers<void>();
+  onStart = async (args) => {
+    if (
+      !args.includes('--force') ||
+      sql(admin, "SELECT 1 FROM information_schema.processlist WHERE info LIKE 'FLUSH%';") === ''
+    )
+      return;
+    await blocker.end('COMMIT;');
+    await dumping.promise;
+  };
+  await load(config, 'CREATE TABLE z (n INT); INSERT INTO z VALUES (1);', {
+    resets: false,
+    async beforeChange() {
+      const unread = await provider.dump(config, signal);
+      dumping.resolve();
+      await sleep(2_000);
+      await text(unread);
+    },
+  });
+});
+
+test('a write that has waited for the trash fails, also if the app is the administrator', async () => {
+  const { config, database } = await addon(SHOP);
+  using writer = await session(admin, `USE ${database};`);
+  let said: Promise<string> | undefined;
+  await load(config, await dump(config), {
+    async beforeChange() {
+      said = writer.end('INSERT INTO customers (id) VALUES (3);');
+      await expect
+        .poll(() => sql(admin, 'SHOW PROCESSLIST;'), { timeout: 30_000 })
+        .toContain('metadata lock');
+    },
+  });
+  expect(await said).toContain('interrupted');
+});
+
+test('a load says so if its temporary data stays', async () => {
+  const { config, database } = await addon(SHOP);
+  const file = await dump(config);
+  const { user } = scratchOf(database);
+  let hasLoaded = false;
+  onStart = (args) => {
+    hasLoaded ||= args.includes(`--user=${user}`);
+    if (!hasLoaded || sql(admin, `SELECT 1 FROM mysql.user WHERE user = '${user}';`) !== '') return;
+    hasLoaded = false;
+    throw new Error('No room');
+  };
+  const left = expect.stringMatching(/Cannot drop .* kith_old_.*No room/);
+  expect(await load(config, file)).toEqual([left]);
+  await expect(load(config, 'CREATE TABLE;')).rejects.toMatchObject({ code: 'invalid_params', hint: left });
+  onStart = () => {};
+  expect([await load(config, file), leftovers()]).toEqual([[], '']);
+});
+
 test('a download that a load overtakes fails, instead of mixing old and new tables', async () => {
   const { config } = await addon(`CREATE TABLE a (filler TEXT); CREATE TABLE z (n INT);
     INSERT INTO a SELECT REPEAT('x', 1000) FROM seq_1_to_30000;`);
@@ -316,8 +386,6 @@ test(
       const folder = join(mkdtempSync(join(service.home, 'proof-')), 'files');
       mkdirSync(folder);
       writeFileSync(join(folder, 'dump'), content);
-      const parts = { sandbox: { kind: 'bubblewrap' }, cgroups: null } as const;
-      const runtime = { runIsolated: runInIsolatedSandbox.bind(null, parts) };
       return openDatabase(
         { runtime, folder, slugs: [], signal },
         { engine: 'mysql', path: 'dump', isDump: true },
@@ -330,5 +398,29 @@ test(
       outcome: 'failed',
       detail: expect.stringMatching(/^ERROR 1064 .* near \.\.\.$/),
     });
+  },
+);
+
+test(
+  "a server's files that refuse Kith's login fail as SQL, instead of hanging",
+  { tags: ['bubblewrap'] },
+  async () => {
+    const folder = join(mkdtempSync(join(service.home, 'copy-')), 'files');
+    mkdirSync(folder);
+    const first = join(folder, 'first.sql');
+    writeFileSync(first, "FLUSH PRIVILEGES;\nCREATE USER kith_dump@localhost IDENTIFIED BY 'other';\n");
+    const args = [
+      `--datadir=${folder}/data`,
+      `--extra-file=${first}`,
+      '--innodb-log-file-size=4M',
+      '--force',
+    ];
+    expect(spawnSync('mariadb-install-db', ['--no-defaults', ...args]).status).toBe(0);
+    const copy = openedCopy(
+      { runtime, folder, slugs: [], signal: AbortSignal.timeout(60_000) },
+      'mysql',
+      'data',
+    );
+    await expect(text(copy.dump(null))).rejects.toThrow('Access denied');
   },
 );

@@ -34,8 +34,9 @@ const ID = ENGINES.mysql.provider;
 const LOCKED = `IDENTIFIED BY PASSWORD '*${'0'.repeat(40)}' ACCOUNT LOCK`;
 /** The connection stays inside the dyno, so it needs no encryption. */
 const CONNECT = ['--no-defaults', '--protocol=tcp', '--host=127.0.0.1', '--skip-ssl'];
-/** The file has no name, so it goes away with the program. */
-const SPOOL = 'f=$(mktemp) && exec 3>"$f" 4<"$f" && rm "$f" && "$@" >&3 && exec cat <&4';
+/** The file has no name, so it goes away with the program. The volume has a `tmp` if the dyno's own is in memory. */
+const SPOOL =
+  'f=$(mktemp -p ~/data/tmp 2>/dev/null || mktemp) && exec 3>"$f" 4<"$f" && rm "$f" && "$@" >&3 && exec cat <&4';
 
 export class MysqlDatabases {
   readonly #settings: ProviderSettings;

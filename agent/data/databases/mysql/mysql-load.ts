@@ -78,15 +78,30 @@ export async function loadDatabase(
   await claimScratch(admin, scratch, signal);
   const id = Number((await admin.query('SELECT CONNECTION_ID();', signal))[0]?.[0]);
   const job = { ...load, admin, scratch, id, signal };
-  // The load's own outcome matters more, and the next load removes what stays.
-  cleanUp.defer(() => tidy(job).catch(() => {}));
-  await dropScratch(tools, admin, scratch, signal);
   const isMarked = isOwnHead(head);
-  const warnings = await runDump(job, isMarked ? mustBeWhole(joined(head, tail)) : joined(head, tail));
+  const whole = isMarked ? mustBeWhole(joined(head, tail)) : joined(head, tail);
+  const warnings = await replace(job, whole, load.isOwnDump || isMarked).catch(async (cause: unknown) => {
+    const left = await tidy(job);
+    if (left.length === 0 || !(cause instanceof PlatformError)) throw cause;
+    throw new PlatformError(cause.code, cause.message, {
+      hint: [cause.hint ?? [], left].flat().join('. '),
+      cause,
+    });
+  });
+  return [...warnings, ...(await tidy(job))];
+}
+
+async function replace(
+  job: Job,
+  dump: AsyncIterable<Uint8Array>,
+  isOwn: boolean,
+): Promise<readonly string[]> {
+  const { tools, admin, scratch, database, signal } = job;
+  await dropScratch(tools, admin, scratch, signal);
+  const warnings = await runDump(job, dump);
   const loaded = await readContents(admin, scratch.loaded, signal);
   const present = await readContents(admin, database, signal);
-  const isOwn = load.isOwnDump || isMarked;
-  const resets = load.tables === undefined && (load.resets ?? isOwn);
+  const resets = job.tables === undefined && (job.resets ?? isOwn);
   const swap = planSwap(present, loaded, resets);
   if (!isOwn) await mustFit(job, loaded, swap);
   await swapIn(job, present, loaded, swap);
@@ -220,26 +235,28 @@ async function save(job: Job, { tables }: Contents, { outgoing }: Swap): Promise
   heldByLoads.set(database, held);
   await beforeChange().finally(() => heldByLoads.delete(database));
   // These writes would succeed, and then be neither in the database nor in the trash.
-  await killWhere(tools, 'QUERY', `${ofApp(database)} AND state = 'Waiting for table metadata lock'`, signal);
+  await killWhere(
+    tools,
+    'QUERY',
+    `db = ${quoteText(database)} AND state = 'Waiting for table metadata lock'`,
+    signal,
+  );
 }
 
 /** Ends dumps, and the app's long transactions and queries, if `work` has to wait. */
 async function unblocked<T>(job: Job, work: Promise<T>): Promise<T> {
-  const { tools, database, signal } = job;
+  const { tools, database, id, signal } = job;
   const isLong = `(command <> 'Sleep' AND time >= ${BLOCKING_SECONDS} AND state NOT LIKE 'Waiting for table%'
     OR state NOT LIKE 'Waiting for table%' AND id IN (SELECT trx_mysql_thread_id FROM information_schema.innodb_trx
       WHERE trx_started <= NOW() - INTERVAL ${BLOCKING_SECONDS} SECOND))`;
+  const blockers = `db = ${quoteText(database)} AND id <> ${id} AND ${isLong} OR ${ofDumps(job)}`;
+  // A late attempt would end the next step, such as the dump for the trash.
+  const done = new AbortController();
+  const until = AbortSignal.any([signal, done.signal]);
   // If this fails, `work` reaches its own time limit.
-  const end = (): void =>
-    void killWhere(tools, 'CONNECTION', `${ofApp(database)} AND ${isLong} OR ${ofDumps(job)}`, signal).catch(
-      () => {},
-    );
-  const timer = setInterval(end, BLOCKING_SECONDS * 1_000);
-  return work.finally(() => clearInterval(timer));
-}
-
-function ofApp(database: string): string {
-  return `db = ${quoteText(database)} AND user <> SUBSTRING_INDEX(CURRENT_USER(), '@', 1)`;
+  const end = (): void => void killWhere(tools, 'CONNECTION', blockers, until).catch(() => {});
+  using _ = setInterval(end, BLOCKING_SECONDS * 1_000);
+  return await work.finally(() => done.abort());
 }
 
 /** A dump that went on across the swap would mix old and new tables, and notice nothing. */
@@ -248,11 +265,21 @@ function ofDumps({ database, id }: Job): string {
     AND (command <> 'Sleep' OR id IN (SELECT trx_mysql_thread_id FROM information_schema.innodb_trx))`;
 }
 
-/** Uses a new session, because an error has ended the first. */
-async function tidy({ tools, admin, scratch }: Job): Promise<void> {
-  admin[Symbol.dispose]();
+/** @returns a warning if it fails, because the load's own outcome matters more */
+async function tidy({ tools, admin, scratch }: Job): Promise<readonly string[]> {
   const signal = AbortSignal.timeout(FINISH_MS);
-  using session = await MysqlSession.open(tools, signal);
-  await claimScratch(session, scratch, signal);
-  await dropScratch(tools, session, scratch, signal);
+  try {
+    // An error may have ended the first session, and with it the claim.
+    using session = await admin.query('UNLOCK TABLES;', signal).then(
+      () => admin,
+      () => MysqlSession.open(tools, signal),
+    );
+    await claimScratch(session, scratch, signal);
+    await dropScratch(tools, session, scratch, signal);
+    return [];
+  } catch (error) {
+    return [
+      `Cannot drop the temporary databases ${scratch.loaded} and ${scratch.replaced}, so they take up space until the next restore. ${messageOf(error)}`,
+    ];
+  }
 }

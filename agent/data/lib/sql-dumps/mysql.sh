@@ -2,8 +2,10 @@
 # Dumps the users' databases of MariaDB or MySQL. The caller defines `ask` and `dumper`, which run the two clients.
 SYSTEM_DATABASES="'mysql', 'sys', 'information_schema', 'performance_schema'"
 
+# Leaves out the temporary databases of a load. See mysql-scratch.ts.
 filled_databases() {
-  ask --raw --execute="SELECT DISTINCT table_schema FROM information_schema.tables WHERE table_schema NOT IN ($SYSTEM_DATABASES) ORDER BY 1"
+  ask --raw --execute="SELECT DISTINCT table_schema FROM information_schema.tables WHERE table_schema NOT IN ($SYSTEM_DATABASES)
+    AND table_schema NOT RLIKE '^kith_(new|old)_[0-9a-f]{16}\$' ORDER BY 1"
 }
 
 # dump_sql [DATABASE]: without one, dumps all that have tables. A single database is not named, so that it loads into any other.
