@@ -80,7 +80,8 @@ async function saveParts(context: Context, ids: readonly string[], output: strin
   let bytes = 0;
   for (const [at, id] of ids.entries()) {
     const part = await findAnyCopy(context.api, id);
-    const type = part.kind === 'dump' || part.kind === 'trash' ? 'dump' : 'tar.zst';
+    const ofDump = 'dump_ending' in part && part.dump_ending === 'sql' ? 'sql' : 'dump';
+    const type = part.kind === 'dump' || part.kind === 'trash' ? ofDump : 'tar.zst';
     // A site must not choose a local file.
     const stem = context.site === null ? `${part.subject}-${id}` : `part-${at + 1}`;
     if (context.site !== null) context.screen.note(`${stem} is ${part.subject}`);

@@ -19,14 +19,11 @@ import { FromTrash, OpenKept, PutBack, WholeVolume } from './restore-other.tsx';
 import { Restore } from './restore.tsx';
 import { useTrash } from '../trash/destroyed-apps.tsx';
 import { RestoreApp } from '../trash/restore-app.tsx';
-import { engineOfAddon, plainWords } from '../lib/plain-words.ts';
+import { plainWords } from '../lib/plain-words.ts';
 
 type Props<Copy> = { readonly copy: Copy; readonly apps: readonly AppOverview[] };
 
-const EXTENSIONS = { cluster: 'tar', volume: 'tar.zst' } as const;
-
-const dumpEndingOf = (addon: string | null | undefined): string =>
-  engineOfAddon(addon ?? '')?.dumpEnding ?? 'dump';
+const EXTENSIONS = { cluster: 'tar', database: 'dump', volume: 'tar.zst' } as const;
 
 export function BackupActions({
   copy,
@@ -57,7 +54,7 @@ export function BackupActions({
       <Download
         title={`Download backup ${id}`}
         path={`/kith/copies/${id}/file`}
-        fileName={`kith-${copy.app?.name ?? type}-${id}.${type === 'database' ? dumpEndingOf(copy.subject_name) : EXTENSIONS[type]}${isSealed ? '.age' : ''}`}
+        fileName={`kith-${copy.app?.name ?? type}-${id}.${copy.dump_ending ?? EXTENSIONS[type]}${isSealed ? '.age' : ''}`}
       >
         <p>
           This is a backup of {plainWords(subject)}.{' '}
@@ -89,7 +86,7 @@ export function OtherActions({ copy, apps }: Props<OtherCopyResource>): VNode {
         <Download
           title={`Download copy ${id}`}
           path={`/kith/copies/${id}/file`}
-          fileName={`kith-${app?.name ?? 'copy'}-${id}.${kind === 'dump' ? dumpEndingOf(copy.name) : 'tar.zst'}`}
+          fileName={`kith-${app?.name ?? 'copy'}-${id}.${copy.dump_ending ?? EXTENSIONS[kind === 'dump' ? 'database' : 'volume']}`}
         >
           <p>This is a copy of {plainWords(subject)}. The file is not encrypted.</p>
         </Download>

@@ -2,7 +2,7 @@
  * The API's sentences keep Heroku's words, because clients compare them. This rewrites them for people.
  * Commands in backticks and users' text in quotes stay as they are.
  */
-import { ALL_ENGINES, serverKind, type ServerKind } from '../../src/lib/databases/engines.ts';
+import { ALL_ENGINES } from '../../src/lib/databases/engines.ts';
 import type { AddonResource } from '../../src/api/addons/addon.ts';
 import { capitalised, formatMoment, formatRelative } from './format.ts';
 
@@ -66,12 +66,6 @@ export function plainAddon(name: string, owner?: string): string {
   if (!hasTwin) return `${app}'s ${noun}`;
   if (known === undefined) return `${app}'s former ${noun}`;
   return `${app}'s ${noun} (${known.config_vars[0] ?? name.slice(service.length + 1)})`;
-}
-
-/** Null for an outside provider, and for a destroyed add-on whose name a person chose. */
-export function engineOfAddon(name: string): ServerKind | null {
-  const known = addons.find((each) => each.name === name);
-  return serverKind(known?.addon_service.name ?? GENERATED_NAME.exec(name)?.[1] ?? null);
 }
 
 /** `PostgreSQL server` for the app that runs it. Other apps keep their names. */

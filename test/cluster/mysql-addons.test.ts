@@ -2,10 +2,11 @@
 // @module-tag mariadb
 // @module-tag postgresql
 // @module-tag python
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { BackupResource, BackupScheduleResource } from '../../src/api/data/backup.ts';
+import type { AppSetupResource } from '../../src/api/pipelines/app-setup.ts';
 import { mysqlVars } from '../../src/lib/databases/mysql-vars.ts';
 import { deploy, writeApp } from './apps.ts';
 import { QUICK_RELEASES, SOON, useCluster } from './cluster.ts';
@@ -151,6 +152,37 @@ test('a restore point and the trash bring the rows back', SLOW, async () => {
   await ash.kith(['apps:destroy', '-a', 'shop', '--confirm', 'shop']);
   await ash.kith(['apps:restore', 'shop']);
   expect(await sql('SELECT * FROM total')).toBe('1');
+});
+
+test('a review app gets a database of its own', SLOW, async () => {
+  await ash.kith(['pipelines:create', 'store', '--stage', 'staging', '-a', 'shop']);
+  await ash.kith(['review-apps:enable', '-p', 'store']);
+  const dir = writeApp(join(cluster.dir, 'request'));
+  const postdeploy = `MYSQL_PWD=$DB_PASSWORD mariadb --no-defaults -h$DB_HOST -P$DB_PORT -u$DB_USERNAME $DB_DATABASE -e 'CREATE TABLE seeds (n INT)'`;
+  const manifest = { buildpacks: [{ url: 'procfile' }], addons: ['mysql'], scripts: { postdeploy } };
+  writeFileSync(join(dir, 'app.json'), JSON.stringify(manifest));
+  const { app } = await ash.json<AppSetupResource>([
+    'review-apps:create',
+    dir,
+    '-p',
+    'store',
+    '--branch',
+    'new',
+  ]);
+  expect([await counts(app.name), await counts('shop')]).toEqual([{ seeds: 0 }, { later: 0, notes: 1 }]);
+});
+
+test('a destroyed add-on downloads as .sql, whatever its name', SLOW, async () => {
+  await ash.kith(['apps:create', 'gone', '--no-remote']);
+  await ash.kith(['addons:create', 'mysql', '--name', 'ledger', '--wait', '-a', 'gone']);
+  const { id } = await ash.call<{ id: string }>('/apps/gone');
+  await ash.kith(['apps:destroy', '-a', 'gone', '--confirm', 'gone']);
+  await expect
+    .poll(() => ash.call('/kith/copies'), SOON)
+    .toContainEqual(expect.objectContaining({ subject_name: 'ledger', dump_ending: 'sql' }));
+  const dir = join(cluster.dir, 'parts');
+  await ash.kith(['backups:download', id.slice(0, 8), '-o', dir]);
+  expect(readdirSync(dir)).toEqual([expect.stringMatching(/ledger.*\.sql$/)]);
 });
 
 test('a new server is filled from the backups after its host is lost', SLOW, async () => {

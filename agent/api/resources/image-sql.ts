@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { unpacked } from '../../../outside/unpacked.ts';
 import { mustBeAllowedCopy } from '../../../src/api/data/copy-access.ts';
-import { unsuitableCopy } from '../../../src/api/data/copy.ts';
+import { serviceOfCopy, unsuitableCopy } from '../../../src/api/data/copy.ts';
 import type { ImageLoginResource, ImageServerResource } from '../../../src/api/data/image-server.ts';
 import { mustFindVolume, type Warned } from '../../../src/api/data/volume.ts';
 import { runningDynos } from '../../../src/api/dynos/dyno.ts';
@@ -16,7 +16,6 @@ import {
 import { databaseOfTrashed } from '../../../src/data/databases/images/trashed-dump.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { SqlLoad, SqlOutcome, StoredData } from '../../../src/interfaces/image-servers.ts';
-import { findAddonById } from '../../../src/ledger/addons/attachments.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { DataCopy, DiskCopy } from '../../../src/ledger/backups/copy-types.ts';
 import { currentSlug } from '../../../src/ledger/releases/current-release.ts';
@@ -105,8 +104,7 @@ export async function downloadSql(request: ApiRequest, copy: DataCopy): Promise<
     subject.type === 'cluster' ? request.entry() : request.grant('operate', subject.app),
   );
   if (subject.type === 'database') {
-    const { service = null } = ('addon' in copy ? copy.addon : findAddonById(view, subject.addon)) ?? {};
-    if (serverKind(service)?.dumpEnding !== 'sql')
+    if (serverKind(serviceOfCopy(view, copy))?.dumpEnding !== 'sql')
       throw new PlatformError('invalid_params', `${copy.id} is a dump already, but not one in SQL`, {
         hint: 'Leave out --sql. For PostgreSQL, `pg_restore -f FILE.sql` converts it',
       });

@@ -9,6 +9,8 @@ import type { View } from '../../ledger/view.ts';
 import { CURRENT_MS, mirrorStatus } from '../../lib/reports/mirror-status.ts';
 import { aboutBackup, isOnRemovedHost, type BackupResource } from './backup.ts';
 import { isoTime } from '../../lib/text/iso-time.ts';
+import { findAddonById } from '../../ledger/addons/attachments.ts';
+import { dumpEndingOf } from '../../lib/databases/engines.ts';
 import { followCommand } from '../../lib/databases/servers.ts';
 import { missingState } from './why-vanished.ts';
 
@@ -25,6 +27,8 @@ export type CopyResource = About & {
   /** The instant whose data it has, if that is known. */
   readonly created_at: string | null;
   readonly restore_command: string;
+  /** For a database, the ending of its file, without the dot. */
+  readonly dump_ending?: string;
 };
 
 /** An item of `GET /kith/running-backups`. */
@@ -62,11 +66,13 @@ const NOUNS = {
 } as const;
 
 export function copyResource(view: View, present: Present, copy: RecordedCopy): CopyResource {
+  const service = serviceOfCopy(view, copy);
   const common = {
     id: copy.id,
     ...aboutBackup(view, copy.subject, copy.kind === 'trash' ? null : copy.location),
     created_at: copy.at === null ? null : isoTime(copy.at),
     restore_command: restoreCommand(view, copy),
+    ...(service !== null && { dump_ending: dumpEndingOf(service) }),
   };
   if (!isSaved(copy)) return { ...common, kind: copy.kind, ...followingState(view, present, copy) };
   const away = isOnRemovedHost(view, copy.peer) ? 'unreachable' : null;
@@ -114,6 +120,12 @@ export function runningBackupResource(
 /** Undefined for a backup of the cluster. */
 export function ownerOfCopy(view: View, { subject }: DataCopy): App | undefined {
   return subject.type === 'cluster' ? undefined : view.apps.get(subject.app);
+}
+
+/** The provider that has made a dump. Null for other copies. */
+export function serviceOfCopy(view: View, copy: DataCopy): string | null {
+  if ('addon' in copy) return copy.addon.service;
+  return copy.subject.type === 'database' ? (findAddonById(view, copy.subject.addon)?.service ?? null) : null;
 }
 
 /** Refuses a copy that does not suit the request, and names the command that takes it. */

@@ -26,6 +26,8 @@ export type OtherCopyResource = {
   readonly dyno?: string;
   /** Set for a dump that is in the trash because a restore has replaced its data. */
   readonly replaced?: boolean;
+  /** For a dump, the ending of its file, without the dot. */
+  readonly dump_ending?: string;
   /** Its files are still in that dyno. A restore or a download first copies them out. */
   readonly uncopied?: true;
   /** The volume that the app now uses in the place of that data. */

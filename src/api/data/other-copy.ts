@@ -1,3 +1,4 @@
+import { dumpEndingOf } from '../../lib/databases/engines.ts';
 import { PROVIDER_VAR } from '../../lib/databases/servers.ts';
 import type { VolumeId } from '../../ids.ts';
 import type { Addon } from '../../ledger/addons/addon-types.ts';
@@ -52,6 +53,7 @@ export function otherCopyResource(
     kind,
     summary: point === null ? 'Database before a restore' : `Database in restore point ${point}`,
     ...(point === null && { replaced: true }),
+    dump_ending: dumpEndingOf(addon.service),
     bytes,
     created_at: isoTime(at),
   };

@@ -122,6 +122,10 @@ export function serverKind(provider: string | null): ServerKind | null {
   return ALL_ENGINES.find((kind) => kind.provider === provider) ?? null;
 }
 
+export function dumpEndingOf(provider: string): string {
+  return serverKind(provider)?.dumpEnding ?? 'dump';
+}
+
 export function hasDumpBackups(provider: string | undefined): boolean {
   return serverKind(provider ?? null)?.hasDumpBackups === true;
 }
