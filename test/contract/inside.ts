@@ -21,7 +21,7 @@ import type { RuntimeMaker } from './runtime.ts';
 const TINY: DynoSize = { name: 'Tiny', memoryMiB: 64, cpuShares: 1_024, processes: 48 };
 
 const APP = `
-import os, sys, time
+import os, select, sys, time
 
 def say(*words):
     print(*words, flush=True)
@@ -36,6 +36,12 @@ def hold(megabytes):
     held = b'x' * (int(megabytes) << 20)
     say('held')
     time.sleep(1000)
+
+def flood():
+    written = 0
+    while select.select([], [1], [], 1)[1]:
+        written += os.write(1, b'x' * 4096)
+    open('written', 'w').write(str(written))
 
 def bomb():
     told = False
@@ -103,6 +109,17 @@ export function insideContract(name: string, makeRuntime: RuntimeMaker): void {
       const lines = (await text(stdio)).trimEnd().split('\n');
       return [...lines, `status ${(await ended).status}`];
     }
+
+    test('a reader that stalls at the end of a command gets all its output', async () => {
+      const dyno = await ready('true');
+      const { stdio } = await exec(dyno, 'python3 app.py flood');
+      const [, written] = await output(
+        dyno,
+        'until [ -s written ]; do sleep 0.2; done; sleep 4; cat written',
+      );
+      expect(await text(stdio)).toHaveLength(Number(written) + 'from the profile\n'.length);
+      await kill(dyno);
+    });
 
     test("a command shares the dyno's environment, files, user and processes, and reports its exit status", async () => {
       const dyno = await ready('echo here >note; id -u >uid; echo $$ >pid', {

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { PassThrough, Writable, type Duplex } from 'node:stream';
 import { readScript } from '../../../outside/read-script.ts';
 import { asError, PlatformError, type ErrorRecord } from '../../../src/errors.ts';
@@ -22,6 +23,8 @@ export type ServerDyno = {
   /** Runs one of the server's client programs inside the dyno. */
   start(program: string, args: readonly string[], env: Readonly<Record<string, string>>): Promise<Running>;
 };
+
+type Env = Readonly<Record<string, string>>;
 
 /** Looks up the server dyno for a URL in the ledger. Returns null if Kith does not run that server. */
 export type ServerDynoAt = (url: URL) => ServerDyno | null;
@@ -57,8 +60,9 @@ export async function startInServer(
   const words = [program, ...args].map(shellQuote).join(' ');
   const command = `export PGPORT=$PORT MYSQL_TCP_PORT=$PORT; set -- ${words}\n${RUN}`;
   const { PGPORT: _port, ...others } = env;
-  const spec = { command, env: { ...others, ...here }, tty: null };
-  return follow(await localPeer.execIn(place, spec, BY_KITH));
+  return await follow({ ...others, ...here }, (all) =>
+    localPeer.execIn(place, { command, env: all, tty: null }, BY_KITH),
+  );
 }
 
 /** Runs a script in a one-off dyno of a server's app. */
@@ -74,27 +78,36 @@ export async function startBesideServer(
     LC_ALL: 'C.UTF-8',
     KITH_SCRIPT: `set -- bash -c ${shellQuote(script)}\n${RUN}`,
   };
-  const oneOff = { ...request, env, command: 'bash -c "$KITH_SCRIPT"', size, attach: { tty: null } };
-  const { attach } = await localPeer.runOneOff({ ...oneOff, isTool: true }, BY_KITH);
-  if (attach === null) throw new Error('An attached one-off dyno has no stream');
-  return follow(attach);
+  const oneOff = { ...request, command: 'bash -c "$KITH_SCRIPT"', size, attach: { tty: null } };
+  return await follow(env, async (all) => {
+    const { attach } = await localPeer.runOneOff({ ...oneOff, env: all, isTool: true }, BY_KITH);
+    if (attach === null) throw new Error('An attached one-off dyno has no stream');
+    return attach;
+  });
 }
 
-/** Adapts a command's attach stream to `Running`. */
-export function follow(stream: Duplex): Running {
+/** Starts a script that includes end-mark.sh, and adapts its attach stream to `Running`. */
+export async function follow(env: Env, start: (env: Env) => Promise<Duplex>): Promise<Running> {
+  const mark = `~${randomUUID()}`;
+  const stream = await start({ ...env, KITH_MARK: mark });
   const stdout = new PassThrough();
+  let isOpen = true;
+  const endInput = (): void => {
+    if (isOpen) stream.write(encodeFrame(FRAME.eof));
+    isOpen = false;
+  };
   const stdin = new Writable({
     write(chunk: Buffer, _encoding, done) {
-      if (chunk.length > 0) stream.write(framesOf(FRAME.data, chunk));
+      if (isOpen && chunk.length > 0) stream.write(framesOf(FRAME.data, chunk));
       whenDrained(stream, done);
     },
     final(done) {
-      stream.write(encodeFrame(FRAME.eof));
+      endInput();
       done();
     },
   });
   stream.on('error', () => {});
-  const ended = pump(stream, stdout).catch((error: unknown) => asError(error));
+  const ended = pump(stream, stdout, mark, endInput).catch((error: unknown) => asError(error));
   void ended.then(() => {
     stdout.end();
     stream.destroy();
@@ -102,19 +115,34 @@ export function follow(stream: Duplex): Running {
   return { stdin, stdout, ended, kill: () => void stream.destroy() };
 }
 
-/** @returns the program's error output, or null if it succeeded */
-async function pump(stream: Duplex, stdout: PassThrough): Promise<string | null> {
+/** @returns the program's error output, or null if it succeeded and all its output has arrived */
+async function pump(
+  stream: Duplex,
+  stdout: PassThrough,
+  mark: string,
+  onMark: () => void,
+): Promise<string | null> {
   const decoder = new FrameDecoder();
   const kept = SAID.length + SAID_LENGTH_MAX;
-  let last = Buffer.alloc(0);
+  let [last, held]: [Buffer, Buffer] = [Buffer.alloc(0), Buffer.alloc(0)];
+  let isWhole = false;
   for await (const chunk of stream as AsyncIterable<Uint8Array>) {
     for (const { type, payload } of decoder.push(chunk)) {
-      if (type === FRAME.data) {
+      if (type === FRAME.data && !isWhole) {
         last = Buffer.concat([last, payload.subarray(-kept)]).subarray(-kept);
-        stdout.write(payload);
+        const bytes = held.length > 0 ? Buffer.concat([held, payload]) : payload;
+        const at = markAt(bytes, mark);
+        held = bytes.subarray(at);
+        isWhole = held.length >= mark.length;
+        if (isWhole) onMark();
+        if (at > 0) stdout.write(bytes.subarray(0, at));
         await new Promise<void>((resolve) => whenDrained(stdout, resolve));
       } else if (type === FRAME.exit) {
-        return parseExit(payload).status === 0 ? null : saidIn(last);
+        if (parseExit(payload).status !== 0) return saidIn(last);
+        if (isWhole) return null;
+        throw new PlatformError('unavailable', "The end of the server's answer was lost", {
+          hint: 'Try again',
+        });
       } else if (type === FRAME.error) {
         throw PlatformError.fromRecord(parseRecord(payload, 'error') as ErrorRecord);
       }
@@ -123,6 +151,15 @@ async function pump(stream: Duplex, stdout: PassThrough): Promise<string | null>
   throw new PlatformError('unavailable', 'Lost the connection to the server during the dump or restore', {
     hint: 'Try again once it is up',
   });
+}
+
+/** Where the mark begins, also if its rest is still to come. Otherwise the length. */
+function markAt(bytes: Buffer, mark: string): number {
+  const whole = bytes.indexOf(mark);
+  if (whole >= 0) return whole;
+  const end = bytes.subarray(-mark.length).toString('latin1');
+  const begun = end.slice(Math.max(0, end.lastIndexOf(mark.charAt(0))));
+  return bytes.length - (mark.startsWith(begun) ? begun.length : 0);
 }
 
 function saidIn(output: Buffer): string {

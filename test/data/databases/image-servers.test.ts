@@ -8,7 +8,7 @@ import {
 } from '../../../src/data/databases/images/plan-sql-restore.ts';
 import { fitScript } from '../../../src/data/databases/images/postgres-script.ts';
 import { databaseOfTrashed, trashedDumpName } from '../../../src/data/databases/images/trashed-dump.ts';
-import { untilMark } from '../../../agent/data/lib/sql-dumps/until-mark.ts';
+import { untilMark } from '../../../agent/data/backups/sql-copies/until-mark.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
 import { imageServersOf, type Unseal } from '../../../src/lib/databases/image-servers.ts';

@@ -11,7 +11,7 @@ import { ISOLATED_PATH } from '../../../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../../../src/interfaces/slug-files.ts';
 import type { ImageEngine, ImageLogin } from '../../../../src/lib/databases/image-servers.ts';
 import { plainLine } from '../../../../src/lib/text/plain-text.ts';
-import { untilMark } from '../../lib/sql-dumps/until-mark.ts';
+import { untilMark } from './until-mark.ts';
 import { type Bench, isolatedMemoryMiB } from '../test-restores/open-database.ts';
 
 type Verdict = { readonly outcome: string; readonly detail: string; readonly rest: Buffer };

@@ -4,6 +4,7 @@
 # shellcheck disable=SC2034 # The script that follows uses them.
 port=$1 database=$2 task=$3
 shift 3
+. ../end-mark.sh
 
 # Prints the first of these vars that is set, also as NAME_FILE.
 setting() {
@@ -22,11 +23,4 @@ reporting() {
   printf %s '@SAID@'
   printf %s "$said" | grep -vE '^WARNING|unknown variable .loose' | head -c @SAID_LENGTH_MAX@
   exit 1
-}
-
-# See until-mark.ts.
-dump_and_wait() {
-  reporting dump_sql "$database"
-  printf %s "$1"
-  read -r _
 }

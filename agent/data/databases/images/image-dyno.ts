@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { readScript } from '../../../../outside/read-script.ts';
@@ -13,7 +12,6 @@ import { ENGINES } from '../../../../src/lib/databases/engines.ts';
 import { type ImageServer, imageServersOf } from '../../../../src/lib/databases/image-servers.ts';
 import { BY_KITH } from '../../../lib/by-kith.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
-import { untilMark } from '../../lib/sql-dumps/until-mark.ts';
 import { Program, type Running } from '../program.ts';
 import { follow, SAID, SAID_LENGTH_MAX } from '../server-dyno.ts';
 
@@ -93,7 +91,9 @@ export class ImageDyno {
     if (dyno === undefined) throw this.#notRunning();
     const command = JSON.stringify([...clientArgv(this.server, task, database), ...args]);
     const place = { app: this.app.id, dyno: dyno.dyno, name: dyno.name, peer: dyno.peer };
-    return follow(await this.#localPeer.execIn(place, { command, env, tty: null }, BY_KITH));
+    return await follow(env, (all) =>
+      this.#localPeer.execIn(place, { command, env: all, tty: null }, BY_KITH),
+    );
   }
 
   async ask(task: string, database: string, args: readonly string[]): Promise<string> {
@@ -115,23 +115,15 @@ export class ImageDyno {
     return this.read('sql', database ?? '', null);
   }
 
-  /** For the tasks that end with a mark. */
   async *read(
     task: string,
     database: string,
     input: AsyncIterable<Uint8Array> | null,
   ): AsyncGenerator<Uint8Array> {
-    const [mark, broken] = [randomUUID(), new AbortController()];
-    using program = await this.#program(
-      task,
-      database,
-      [mark],
-      AbortSignal.any([this.signal, broken.signal]),
-    );
+    const broken = new AbortController();
+    using program = await this.#program(task, database, [], AbortSignal.any([this.signal, broken.signal]));
     if (input !== null) program.take(input).catch((error: unknown) => broken.abort(error));
-    const last = yield* untilMark(program.output(), mark);
-    if (last === null) throw new PlatformError('unavailable', 'The dump ended early', { hint: 'Try again' });
-    yield last;
+    yield* program.output();
   }
 
   /** Nothing tells a large index from a stall here, so only the signal limits the time. */

@@ -49,7 +49,7 @@ case $task in
     ;;
   sql)
     as_admin || as_app || reporting refused
-    dump_and_wait "$1"
+    reporting dump_sql "$database"
     ;;
   *)
     "as_$1" || reporting refused

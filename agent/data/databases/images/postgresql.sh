@@ -20,11 +20,7 @@ case $task in
     echo admin
     reporting all_databases
     ;;
-  sql) dump_and_wait "$1" ;;
-  convert)
-    reporting pg_restore --no-owner --no-privileges --no-tablespaces --file=-
-    printf %s "$1"
-    sleep 600
-    ;;
+  sql) reporting dump_sql "$database" ;;
+  convert) reporting pg_restore --no-owner --no-privileges --no-tablespaces --file=- ;;
   *) reporting ask "$@" ;;
 esac

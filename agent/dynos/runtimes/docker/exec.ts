@@ -16,6 +16,7 @@ import { execEnv, wrapperArgv } from './wrapper.ts';
 
 const BEGIN_MS_MAX = 30_000;
 const HANG_UP_MS = 2_000;
+const RESCUE_MS = 400;
 /** The Engine learns a command's exit status shortly after its connection closes. */
 const STATUS_TRIES = 100;
 const STATUS_EVERY_MS = 50;
@@ -116,10 +117,11 @@ async function begin(
   }
 }
 
-function sessionOf(exec: Exec, { attachment }: HeldStdio, connection: Duplex, end: () => void): ExecSession {
+function sessionOf(exec: Exec, held: HeldStdio, connection: Duplex, end: () => void): ExecSession {
   const [inner, stdio] = duplexPair();
   let hasEnded = false;
-  attachment.connect(inner);
+  held.attachment.connect(inner);
+  void rescueOutput(exec, held, connection);
   const ended = (async () => {
     await new Promise((resolve) => connection.once('close', resolve));
     hasEnded = true;
@@ -137,6 +139,19 @@ function sessionOf(exec: Exec, { attachment }: HeldStdio, connection: Duplex, en
   };
   const isRunning = async (): Promise<boolean> => !hasEnded && (await pidOf(exec)) !== null;
   return { stdio, resize, isRunning, ended };
+}
+
+/** Two seconds after a command's exit, the Engine drops the output that a slow client has not taken. */
+async function rescueOutput(exec: Exec, held: HeldStdio, connection: Duplex): Promise<void> {
+  while (!connection.destroyed) {
+    await sleep(RESCUE_MS, undefined, { ref: false });
+    if (!connection.isPaused()) continue;
+    // A newer Engine does not answer during those seconds.
+    const state = await within(RESCUE_MS, "a request for a command's state", exec.inspect()).catch(
+      () => null,
+    );
+    if (state?.Running !== true && connection.isPaused()) held.hurry();
+  }
 }
 
 async function exitOf(exec: Exec): Promise<{ status: number | null; signal: string | null }> {

@@ -1,0 +1,27 @@
+import { duplexPair } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { expect, test } from 'vitest';
+import { follow } from '../../../agent/data/databases/server-dyno.ts';
+import { encodeFrame, FRAME } from '../../../src/api/dynos/attach-frames.ts';
+
+async function outcomeOf(chunks: (mark: string) => string[]) {
+  const [near, far] = duplexPair();
+  const running = await follow({}, ({ KITH_MARK = '' }) => {
+    for (const chunk of chunks(KITH_MARK)) far.write(encodeFrame(FRAME.data, Buffer.from(chunk)));
+    far.write(encodeFrame(FRAME.exit, { status: 0, signal: null }));
+    return Promise.resolve(near);
+  });
+  return { output: await text(running.stdout), end: await running.ended };
+}
+
+test('the mark is no part of the output, wherever it is split', async () => {
+  for (let at = 0; at <= 37; at += 1) {
+    const outcome = await outcomeOf((mark) => ['a~', `b~${mark.slice(0, at)}`, mark.slice(at)]);
+    expect(outcome).toEqual({ output: 'a~b~', end: null });
+  }
+});
+
+test('a program whose output lacks the mark has failed, whatever its status', async () => {
+  const { end } = await outcomeOf(() => ['INSERT INTO posts']);
+  expect(end).toMatchObject({ message: "The end of the server's answer was lost" });
+});
