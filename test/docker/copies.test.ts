@@ -204,8 +204,9 @@ volumes:
     expect(index.home).toContain('//trial-site.');
 
     // The copy has the original's password, and uses the same names.
-    const rename = `php -r '$db = new mysqli("family-database", "wordpress", "hunter2", "wordpress"); $db->query("UPDATE wp_options SET option_value = \\"Trial\\" WHERE option_name = \\"blogname\\"");'`;
-    await inside('trial-site', `PHPRC=/run/php ${rename}`);
+    const rename = `<?php $db = new mysqli("family-database", "wordpress", "hunter2", "wordpress"); $db->query("UPDATE wp_options SET option_value = \\"Trial\\" WHERE option_name = \\"blogname\\""); echo "renamed";`;
+    expect(await inside('trial-site', `printf %s '${rename}' >/var/www/html/rename.php`)).toBe('');
+    await answers(ash, 'trial-site', /^renamed$/, '/rename.php');
     await answers(ash, 'trial-site', /"name":"Trial"/, TITLE_PATH);
     await answers(ash, 'family-site', /"name":"Recipes"/, TITLE_PATH);
     expect(await inside('trial-site', 'getent hosts family-db-1 || echo unknown')).toBe('unknown\n');
