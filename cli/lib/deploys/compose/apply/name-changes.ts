@@ -12,7 +12,9 @@ export async function nameChanges(comparison: Comparison): Promise<readonly Chan
   const byHand = joined.filter((name) => marker.networks?.includes(name) !== true);
   const networks = [...new Set([...service.networks, ...byHand])].sort();
   const isNew = live?.group !== marker.project;
-  const isSame = isDeepStrictEqual([before, joined], [services, networks]);
+  // The API shows no networks for an isolated copy.
+  const shown = comparison.plan.copy?.isolated === true ? [] : networks;
+  const isSame = isDeepStrictEqual([before, joined], [services, shown]);
   const shared = networks.filter((name) => !name.startsWith(`${marker.project}_`));
   const who = ['the project', ...shared.map((name) => `the network ${name}`)].join(' and ');
   // A later `names:set --closed` stays in effect.
