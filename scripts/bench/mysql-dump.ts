@@ -1,6 +1,6 @@
 import { rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { KITH } from '../lib/agent-process.ts';
+import { builtLauncher } from '../lib/built-kith.ts';
 import { kith, must, run } from '../lib/kith.ts';
 import { BenchCluster } from './cluster.ts';
 import type { Finding } from './report.ts';
@@ -29,7 +29,12 @@ export async function benchMysqlDump({ quick }: { readonly quick: boolean }): Pr
   const port = (await ask('ps:exec', '-a', 'kith-mysql', '-d', 'server.1', 'echo $PORT')).split('\n').at(-1);
   const login = `--no-defaults -h 127.0.0.1 -P ${port} -u ${url.username} --default-character-set=utf8mb4`;
   const database = url.pathname.slice(1);
-  const env = { MYSQL_PWD: url.password, KITH_HOST: `unix:${join(dir, 'kith.sock')}`, KITH, KITH_APP: APP };
+  const env = {
+    MYSQL_PWD: url.password,
+    KITH_HOST: `unix:${join(dir, 'kith.sock')}`,
+    KITH: builtLauncher(),
+    KITH_APP: APP,
+  };
   const seconds = async (command: string, input = ''): Promise<number> => {
     const began = performance.now();
     must(await run('sh', ['-c', command], { cwd: cluster.dir, env, input, withinMs: STEP_MS }));

@@ -21,6 +21,8 @@ export type ForwardTarget = {
 /** Of all sessions together. Each takes a file descriptor, and up to a megabyte if its reader stalls. */
 const CONNECTIONS_MAX = 1_000;
 const JOINED_BYTES = 256 * 1024;
+/** Of each byte, as it is read, framed, joined and encrypted. */
+const COPIES = 4;
 
 let connections = 0;
 
@@ -81,7 +83,8 @@ async function serveChannel({ log }: Api, channel: Duplex, dials: ForwardTarget[
     if (channel.destroyed) return void socket.destroy();
     channel.write(Uint8Array.of(CONNECTED));
     splice(channel, socket);
-    for (const each of [channel, socket]) each.on('data', (chunk: Buffer) => noteSpentBuffers(chunk.length));
+    for (const each of [channel, socket])
+      each.on('data', (chunk: Buffer) => noteSpentBuffers(COPIES * chunk.length));
   } catch (err) {
     if (channel.destroyed) return;
     const isKnown = err instanceof PlatformError;

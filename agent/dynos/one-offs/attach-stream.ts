@@ -9,6 +9,7 @@ import {
   type Exit,
   type FrameType,
 } from '../../../src/api/dynos/attach-frames.ts';
+import { noteSpentBuffers } from '../../lib/processes/spent-buffers.ts';
 import { whenDrained } from '../../lib/waiting/when-drained.ts';
 
 /** Client events other than input. */
@@ -56,6 +57,8 @@ export class AttachStream extends Duplex {
     stdio.on('data', (chunk: Buffer) => {
       this.#idle.refresh();
       this.#flush?.refresh();
+      // The bytes are copied into a frame, and again to be encrypted.
+      noteSpentBuffers(3 * chunk.length);
       this.#say(chunk);
     });
     stdio.on('error', () => stdio.destroy());
