@@ -34,6 +34,8 @@ refused() {
 case $task in
   shell)
     as_app || as_admin || refused || exit
+    # MariaDB's client would warn of a login without a password, because it gets that from the environment.
+    [ "${client##*/}" != mariadb ] || way="$way --skip-ssl-verify-server-cert"
     # shellcheck disable=SC2086
     exec "$client" --no-defaults $way --user="$user" --default-character-set=utf8mb4 --database="$main" "$@"
     ;;
@@ -54,7 +56,6 @@ case $task in
   *)
     "as_$1" || reporting refused
     shift
-    [ "$task" = client ] || client=$dump
     # shellcheck disable=SC2086
     reporting "$client" --no-defaults $way --user="$user" "$@"
     ;;

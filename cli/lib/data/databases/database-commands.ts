@@ -52,7 +52,7 @@ export function infoCommand(kind: ServerKind): Command {
         'Config vars': addon.config_vars.join(', '),
         ...(await rollbackFact(api, addon)),
         Created: addon.created_at,
-        Message: addon.provision_message ?? '',
+        ...(addon.provision_message && { Message: addon.provision_message }),
         ...(activity && postgresFacts(activity)),
       });
       if (activity !== null) showStatements(screen, addon, activity);

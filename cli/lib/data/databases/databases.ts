@@ -5,6 +5,7 @@ import type { Client } from '../../api/client.ts';
 import type { ImageServerResource } from '../../../../src/api/data/image-server.ts';
 import { orAbsent } from '../../api/or-absent.ts';
 import { findAddon } from '../addons.ts';
+import { databasesOf } from '../../dynos/forward/choose-database.ts';
 import type { Context } from '../../line/context.ts';
 
 /** Generous, because dump times are unpredictable. Peers abort stalled transfers themselves. */
@@ -66,11 +67,13 @@ export async function findPlace(
   }
   if (server !== undefined) return { tag: 'image', app, server };
   if (name !== undefined) return { tag: 'addon', addon: await findDatabase(context, kind, name) };
-  throw noAddon(
-    app,
-    kind.provider,
-    ". If its database runs from an image, name that server's app from `kith apps`",
-  );
+  const other = (await databasesOf(api, app)).find(
+    (each) => each.kind === kind && each.image !== null,
+  )?.image;
+  if (other == null) throw noAddon(app, kind.provider);
+  throw new CliError(`"${app}" has no ${kind.provider} add-on`, {
+    hint: `Its project runs ${kind.title} as "${other.app.name}". Repeat the command with -a ${other.app.name}`,
+  });
 }
 
 async function onlyAddon(api: Client, owner: string, service: string): Promise<AddonResource | null> {

@@ -90,8 +90,9 @@ export function restoreCommand(kind: ServerKind, { files, details, check }: Rest
       else await check(source, place, flags);
       const names = place.tag === 'addon' ? ([place.addon.app.name, place.addon.name] as const) : place.app;
       await confirm(world, names, flags.confirm, `This ${lossOf(flags)} in ${nameOf(place)}`);
+      const only = flags.table.length > 0 ? `only ${flags.table.join(', ')} in ` : '';
       const restore = (how: LoadFlags): Promise<Warned> =>
-        screen.progress(`Restoring ${screen.paintErr.cyan(nameOf(place))}`, () =>
+        screen.progress(`Restoring ${only}${screen.paintErr.cyan(nameOf(place))}`, () =>
           'id' in source ? restoreCopy(api, source, place, how) : upload(api, source, place, how, query),
         );
       const { warnings = [] } = await restore(flags).catch(async (error: unknown) => {
