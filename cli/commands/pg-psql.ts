@@ -172,7 +172,7 @@ async function uploadAndRun(
     }
     if (text === '-' && world.stdin.readableEnded) continue;
     const path = await regularFile(context, text, pipes);
-    await mustHaveFormat(path, text, 'sql');
+    await mustHaveFormat({ path, name: text, source: () => createReadStream(path) }, 'sql');
     files.push(await findSqlFiles(path, world.cwd, check));
     args.push(flag, posix.relative(dir, portablePath(path)));
   }

@@ -1,19 +1,16 @@
-import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
-import { resolve } from 'node:path';
 import type { Warned } from '../../src/api/data/volume.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { COPY_MS, volumesPath, whileTold } from '../lib/data/volumes.ts';
-import { copyInsteadOfFile, copyPath, FILES_FLAG, PATH_FLAG } from '../lib/data/copies.ts';
-import type { Context } from '../lib/line/context.ts';
+import { copyPath, FILES_FLAG, PATH_FLAG } from '../lib/data/copies.ts';
+import { findBackup } from '../lib/data/backup-file.ts';
 import { findAnyCopy } from '../lib/data/other-copies.ts';
 
 export default defineCommand({
   ofApp: true,
   args: {
     name: { is: 'required', summary: 'name or id' },
-    file: { is: 'required', summary: 'a .tar, .tar.gz or .tar.zst' },
+    file: { is: 'required', summary: 'a .tar, .tar.gz or .tar.zst, also sealed as .age' },
   },
   flags: {
     path: PATH_FLAG,
@@ -27,7 +24,7 @@ export default defineCommand({
     const { api, screen, args, flags, world } = context;
     const app = await context.app();
     const path = volumesPath(app, args.name);
-    const source = await sourceOf(context, args.file);
+    const source = await findBackup(context, args.file);
     const { id, name } = await api.get(path);
     await confirm(
       world,
@@ -37,22 +34,22 @@ export default defineCommand({
     );
     const restore = async (): Promise<Warned> => {
       const patience = { timeoutMs: COPY_MS };
-      if (typeof source !== 'string') {
+      if (!('id' in source)) {
         const route =
           flags.path === undefined
             ? (`restore${flags.files ? '?files=true' : ''}` as const)
             : (`files?path=${encodeURIComponent(flags.path)}` as const);
-        const answer = await api.upload(
-          `${path}/${route}`,
-          { source: () => createReadStream(source.file), bytes: source.bytes },
-          COPY_MS,
-        );
+        const answer = await api.upload(`${path}/${route}`, source, COPY_MS);
         return JSON.parse(answer) as Warned;
       }
       if (flags.path === undefined)
-        return api.post(`${path}/restore`, { backup: source, ...(flags.files && { files: true }) }, patience);
+        return api.post(
+          `${path}/restore`,
+          { backup: source.id, ...(flags.files && { files: true }) },
+          patience,
+        );
       return api.post(
-        `${copyPath(await findAnyCopy(api, source))}/restore`,
+        `${copyPath(await findAnyCopy(api, source.id))}/restore`,
         { into: { app, name: id }, path: flags.path },
         patience,
       );
@@ -65,16 +62,3 @@ export default defineCommand({
     if (screen.isJson) screen.json(await api.get(path));
   },
 });
-
-/** The id of a copy, or a file. Checks that the file exists now, before any prompt. */
-async function sourceOf(
-  { api, world }: Pick<Context, 'api' | 'world'>,
-  word: string,
-): Promise<string | { readonly file: string; readonly bytes: number }> {
-  const file = resolve(world.cwd, word);
-  try {
-    return { file, bytes: (await stat(file)).size };
-  } catch (error) {
-    return (await copyInsteadOfFile(api, word, file, error)).id;
-  }
-}

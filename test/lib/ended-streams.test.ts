@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { sealStream, unsealStream } from '../../agent/data/backups/age.ts';
+import { sealStream, unsealStream } from '../../outside/age.ts';
 import { joined, peek } from '../../src/lib/collections/peek.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;

@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import type { Api } from '../../agent/api/api.ts';
 import { serveTunnels, TUNNELS_MAX } from '../../agent/api/tunnel/at-site.ts';
-import { unsealStream } from '../../agent/data/backups/age.ts';
+import { unsealStream } from '../../outside/age.ts';
 import { parseListing } from '../../agent/data/backups/sites/parse-listing.ts';
 import { AgentSiteLinks } from '../../agent/sites/link/site-links.ts';
 import type { SiteLink } from '../../src/ledger/sites/site-types.ts';

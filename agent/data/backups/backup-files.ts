@@ -8,7 +8,7 @@ import { explain, PlatformError, messageOf } from '../../../src/errors.ts';
 import type { BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
 import { anyReply } from '../../lib/peer-service/service.ts';
 import { pause } from '../../lib/waiting/pause.ts';
-import { unsealStream, damagedBackup } from './age.ts';
+import { unsealStream, damagedBackup } from '../../../outside/age.ts';
 import { askBackupPeer, OPEN_MS, readFromPeer } from './backup-service.ts';
 import { type BackupParts, type Chunks, backupDeadline, mustBeWritable, openPassphrase } from './parts.ts';
 import type { BackupStorage } from './storage.ts';

@@ -27,7 +27,7 @@ import type { Duty } from '../../../src/ledger/duty.ts';
 import { closedBy } from '../../../src/ledger/volumes/recovery.ts';
 import { serveStream, type StreamReply } from '../../lib/peer-service/serve.ts';
 import { anyReply } from '../../lib/peer-service/service.ts';
-import { sealStream } from './age.ts';
+import { sealStream } from '../../../outside/age.ts';
 import { storageOf, serveBackup, destroyBackup, removeBackupFile } from './backup-files.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { backupService, type BackupRequest, askBackupPeer } from './backup-service.ts';

@@ -11,7 +11,7 @@ import type { BackupFile, BackupSchedule, BackupSubject } from '../../../src/led
 import { snapshotBytes } from '../../../src/ledger/backups/snapshots.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { timeAfter } from '../../../src/data/backup-sites/newest-backup.ts';
-import { sealStream } from './age.ts';
+import { sealStream } from '../../../outside/age.ts';
 import { type PackOptions, packCluster, type TakenSnapshots } from './cluster-archive.ts';
 import { type BackupParts, type Chunks, backupDeadline, openPassphrase } from './parts.ts';
 import type { BackupStorage } from './storage.ts';

@@ -131,7 +131,9 @@ function describe(context: Context, lead: Lead | undefined): string | null {
   const using = `Using the cluster of ${placeName(context.endpoint)}`;
   if (lead?.isFollowed === true) return `${using}, from the git remote "${lead.remote.name}"`;
   if (!isInDoubt) return using;
-  return `${using}, although the git remote "${lead.remote.name}" names ${new URL(lead.remote.origin).host}`;
+  const { host } = new URL(lead.remote.origin);
+  const named = using.includes(host) ? 'an earlier cluster there' : host;
+  return `${using}, although the git remote "${lead.remote.name}" names ${named}`;
 }
 
 /** Whether no login is known to be for the remote's cluster. Heroku's remotes have no port. */

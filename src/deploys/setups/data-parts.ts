@@ -144,7 +144,7 @@ function backupPart(backup: Backup, secrets: Secrets): Part {
       ].filter((each) => each !== false);
       return needs.length === 0
         ? null
-        : `Run \`kith apps:setup -a APP\` with ${needs.join(', ')} in the environment`;
+        : `Run \`kith apps:setup -a APP --allow backups\` with ${needs.join(', ')} in the environment`;
     },
     async set({ api, app }, present) {
       if (target === null) throw new PlatformError('invalid_params', 'No access key for the bucket');

@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { Decrypter } from 'age-encryption';
 import { expect, test } from 'vitest';
-import { sealStream, unsealStream } from '../../../agent/data/backups/age.ts';
+import { sealStream, unsealStream } from '../../../outside/age.ts';
 import { DirectoryStorage } from '../../../agent/data/backups/directory-storage.ts';
 import { S3_PART_BYTES, S3Storage } from '../../../agent/data/backups/s3-storage.ts';
 import { packEntries } from '../../../agent/data/lib/tar-entries.ts';

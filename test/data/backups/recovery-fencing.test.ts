@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { setImmediate as turn } from 'node:timers/promises';
 import { encode } from '@ipld/dag-cbor';
 import { expect, test, vi } from 'vitest';
-import { sealStream } from '../../../agent/data/backups/age.ts';
+import { sealStream } from '../../../outside/age.ts';
 import { BackupRunner } from '../../../agent/data/backups/backup-runner.ts';
 import { ResticWorkspace } from '../../../agent/data/backups/restic/workspace.ts';
 import { CLUSTER_ENTRY } from '../../../agent/data/backups/cluster-archive.ts';

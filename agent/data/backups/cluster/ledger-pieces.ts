@@ -12,7 +12,7 @@ import type { LedgerSnapshot } from '../../../../src/ledger/backups/backup-types
 import { fileOfSnapshot } from '../../../../src/ledger/backups/snapshots.ts';
 import { decodeOp } from '../../../../src/ledger/codec.ts';
 import { BATCH_BYTES, type OpBatch, inBatches, writePacks } from '../../../lib/archives/op-packs.ts';
-import { damagedBackup } from '../age.ts';
+import { damagedBackup } from '../../../../outside/age.ts';
 import type { BackupParts } from '../parts.ts';
 import type { Repository } from '../restic/repository-files.ts';
 import { restoreSnapshot } from '../restic/restore-snapshot.ts';

@@ -9,7 +9,7 @@ import type { BackupTarget } from '../../../../src/ledger/backups/backup-types.t
 import type { Ledger } from '../../../../src/ledger/ledger.ts';
 import type { View } from '../../../../src/ledger/view.ts';
 import { readPacks } from '../../../lib/archives/op-packs.ts';
-import { WrongPassphrase, unsealStream } from '../age.ts';
+import { WrongPassphrase, unsealStream } from '../../../../outside/age.ts';
 import type { BackupParts, Chunks, StagedLedger } from '../parts.ts';
 import { mustHaveRestic } from '../restic/restic.ts';
 import { fetchPieces } from './ledger-pieces.ts';

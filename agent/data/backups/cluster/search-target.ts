@@ -18,7 +18,7 @@ import type { Sealed } from '../../../../src/ledger/values.ts';
 import type { View } from '../../../../src/ledger/view.ts';
 import { blobIdShape } from '../../../lib/peer-service/shapes.ts';
 import { resticVersion } from '../../lib/restic-version.ts';
-import { DamagedBackup, WrongPassphrase, unsealStream } from '../age.ts';
+import { DamagedBackup, WrongPassphrase, unsealStream } from '../../../../outside/age.ts';
 import { storageOf } from '../backup-files.ts';
 import { openStorage } from '../open-storage.ts';
 import { type BackupParts, type Chunks, openPassphrase } from '../parts.ts';

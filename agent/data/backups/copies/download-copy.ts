@@ -6,7 +6,7 @@ import type { CopyPart, DataSource } from '../../../../src/interfaces/backups.ts
 import { isPointSchedule } from '../../../../src/ledger/backups/point-schedules.ts';
 import { packedFolder } from '../../lib/volume-tar.ts';
 import { entryIn } from '../../lib/entry-in.ts';
-import { sealStream } from '../age.ts';
+import { sealStream } from '../../../../outside/age.ts';
 import { readBackup } from '../backup-files.ts';
 import { wholeArchive } from '../cluster/whole-archive.ts';
 import { type BackupParts, type Chunks, openPassphrase } from '../parts.ts';

@@ -7,7 +7,7 @@ import type { DataSource } from '../../../../src/interfaces/backups.ts';
 import { snapshotsOf } from '../../../../src/ledger/backups/snapshots.ts';
 import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups.ts';
 import { compressed, packedFolder } from '../../lib/volume-tar.ts';
-import { damagedBackup } from '../age.ts';
+import { damagedBackup } from '../../../../outside/age.ts';
 import { readUnsealed } from '../backup-files.ts';
 import { mustNotBeRemoved, readFromPeer } from '../backup-service.ts';
 import { volumeEntry } from '../cluster-archive.ts';

@@ -6,7 +6,7 @@ import type { ProofTask } from '../../../../src/data/backups/test-restores/next-
 import { explain, messageOf, PlatformError } from '../../../../src/errors.ts';
 import { scheduledCopy } from '../../../../src/ledger/backups/copies.ts';
 import { keeperOfBackup, type StoredBackup } from '../../../../src/ledger/backups/stored-backups.ts';
-import { DamagedBackup, WrongPassphrase } from '../age.ts';
+import { DamagedBackup, WrongPassphrase } from '../../../../outside/age.ts';
 import { readBackup } from '../backup-files.ts';
 import { askBackupPeer } from '../backup-service.ts';
 import { snapshotIn, VolumeAbsent } from '../copies/read-copy.ts';

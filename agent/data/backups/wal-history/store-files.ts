@@ -4,7 +4,7 @@ import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
 import { explain, PlatformError } from '../../../../src/errors.ts';
 import type { HistoryStore } from '../../../../src/ledger/wal-history/history-types.ts';
 import { joined, peek } from '../../../../src/lib/collections/peek.ts';
-import { sealStream, unsealStream } from '../age.ts';
+import { sealStream, unsealStream } from '../../../../outside/age.ts';
 import { storageOf } from '../backup-files.ts';
 import { DirectoryStorage } from '../directory-storage.ts';
 import type { Chunks } from '../parts.ts';

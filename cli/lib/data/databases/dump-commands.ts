@@ -1,6 +1,4 @@
-import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
-import { posix, resolve } from 'node:path';
+import { posix } from 'node:path';
 import type { CopyResource } from '../../../../src/api/data/copy.ts';
 import type { Warned } from '../../../../src/api/data/volume.ts';
 import type { ServerKind } from '../../../../src/lib/databases/engines.ts';
@@ -9,20 +7,14 @@ import { hideFromGit } from '../../deploys/hide-from-git.ts';
 import { ApiError, CliError, UsageError } from '../../line/cli-error.ts';
 import { confirmFlag, defineCommand, type Command } from '../../line/command.ts';
 import { ask, confirm } from '../../line/confirm.ts';
+import type { Context } from '../../line/context.ts';
 import { localPath } from '../../local-name.ts';
+import { findBackup, type BackupFile } from '../backup-file.ts';
 import { saveNewBackup } from '../backups.ts';
-import { copyInsteadOfFile, copyPath, wrongCopy } from '../copies.ts';
+import { copyPath, wrongCopy } from '../copies.ts';
 import { DUMP_MS, dumpPath, findPlace, type DatabasePlace } from './databases.ts';
 import { dumpNameAtSite } from './dump-name.ts';
 import { LOAD_FLAGS, loadFields, mustKnowTables, mustSuitLoad, type LoadFlags } from './load-flags.ts';
-
-type DumpFile = {
-  readonly path: string;
-  /** As the user typed it. */
-  readonly name: string;
-  readonly bytes: number;
-  readonly isRegular: boolean;
-};
 
 /** What differs between the engines' restores. */
 type Restoring = {
@@ -30,7 +22,7 @@ type Restoring = {
   readonly files: string;
   readonly details: string;
   /** Rejects an unsuitable file before anything is asked or sent. */
-  readonly check: (file: DumpFile, place: DatabasePlace, flags: LoadFlags) => Promise<void>;
+  readonly check: (file: BackupFile, place: DatabasePlace, flags: LoadFlags) => Promise<void>;
 };
 
 type Flags = LoadFlags & { readonly database: string | undefined };
@@ -74,7 +66,7 @@ export function restoreCommand(kind: ServerKind, { files, details, check }: Rest
     ofApp: true,
     args: { file: { is: 'required', summary: `${files}, or an id from \`kith backups\`` }, addon: PLACE_ARG },
     flags: { ...LOAD_FLAGS, database: DATABASE_FLAG, confirm: confirmFlag('APP', 'app name, to confirm') },
-    details: `A dump that Kith made gives exactly its tables. If another file lacks tables that the database has, Kith asks whether to drop them, and a script adds --reset or --keep-others. The replaced data stays in the trash for a week, unless the host has Kith 0.24.0 or older. ${details}`,
+    details: `A dump that Kith made gives exactly its tables. If another file lacks tables that the database has, Kith asks whether to drop them, and a script adds --reset or --keep-others. The replaced data stays in the trash for a week, unless the host has Kith 0.24.0 or older. A .age file needs its passphrase. ${details}`,
     examples: [
       `kith ${kind.topic}:backups:restore monday.${kind.dumpEnding} -a blog`,
       `kith ${kind.topic}:backups:restore k3xq7m2a --table posts -a blog`,
@@ -82,7 +74,7 @@ export function restoreCommand(kind: ServerKind, { files, details, check }: Rest
     async run(context) {
       const { api, screen, args, flags, world } = context;
       mustSuitLoad(flags, true);
-      const source = await findSource(api, resolve(world.cwd, args.file), args.file);
+      const source = await findSource(context, args.file);
       const place = await findPlace(context, kind, args.addon);
       const query = queryOf(place, flags.database);
       await mustKnowTables(api, flags);
@@ -109,13 +101,15 @@ export function restoreCommand(kind: ServerKind, { files, details, check }: Rest
   });
 }
 
-async function findSource(api: Client, path: string, name: string): Promise<DumpFile | CopyResource> {
+async function findSource(
+  context: Pick<Context, 'api' | 'world'>,
+  name: string,
+): Promise<BackupFile | CopyResource> {
   if (/^https?:\/\//.test(name))
     throw new CliError('Expected a local file, got a URL', {
       hint: 'Download the dump first, as with `heroku pg:backups:download`',
     });
-  const found = await stat(path).catch((error: unknown) => copyInsteadOfFile(api, name, path, error));
-  return 'id' in found ? found : { path, name, bytes: found.size, isRegular: found.isFile() };
+  return await findBackup(context, name);
 }
 
 /** An add-on's backups are dumps, and those of an image's server are copies of its volume. */
@@ -158,7 +152,7 @@ function restoreCopy(
 
 async function upload(
   api: Client,
-  { path, bytes }: DumpFile,
+  file: BackupFile,
   place: DatabasePlace,
   flags: LoadFlags,
   given: URLSearchParams,
@@ -170,7 +164,6 @@ async function upload(
   for (const table of flags.table) query.append('table', table);
   // A separate endpoint, so an agent that cannot reset rejects the request.
   const target = flags.reset && place.tag === 'addon' ? `/kith/addons/${place.addon.id}/data` : pathOf(place);
-  const file = { source: () => createReadStream(path, { highWaterMark: 2 ** 18 }), bytes };
   return JSON.parse(await api.upload(withQuery(target, query), file, DUMP_MS)) as Warned;
 }
 

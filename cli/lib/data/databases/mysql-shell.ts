@@ -13,7 +13,7 @@ import { fileError } from '../../line/file-error.ts';
 import { terminalOf } from '../../line/terminal.ts';
 import { needsDyno, runDatabaseClient } from './database-client.ts';
 import { addressOf, type DatabasePlace } from './databases.ts';
-import { dumpError } from './dump-format.ts';
+import { backupError } from '../backup-file.ts';
 
 type Session = {
   readonly args: readonly string[];
@@ -70,7 +70,7 @@ export async function runMysqlFile(context: Context, place: DatabasePlace, file:
       yield* dumpText(unpacked(source), (warning) => void warnings.add(warning));
       yield Buffer.from(`\n${mark}\n`);
     } catch (error) {
-      errors.push(dumpError(path, error));
+      errors.push(backupError(path, error));
     }
   }
   // In Docker, /tmp counts as memory, so a one-off dyno uses its own folder.

@@ -6,8 +6,9 @@
  */
 import { createCipheriv, createDecipheriv, randomBytes, scrypt } from 'node:crypto';
 import type { Stanza } from 'age-encryption';
-import { PlatformError } from '../../../src/errors.ts';
-import type { Chunks } from './parts.ts';
+import { PlatformError } from '../src/errors.ts';
+
+type Chunks = AsyncIterable<Uint8Array>;
 
 /** Needs 128 MiB for a moment, which a host with 1 GB can spare. The age program uses 18. */
 const WORK_FACTOR = 17;
@@ -16,8 +17,10 @@ const FILE_KEY_BYTES = 16;
 const NONCE = Buffer.alloc(12);
 const MAGIC = 'age-encryption.org/v1\n';
 /** A header with a passphrase has about 150 bytes. */
-const HEADER_BYTES_MAX = 4_096;
+export const HEADER_BYTES_MAX = 4_096;
 const HEADER_END = /\n--- .*\n/;
+/** After the header come a nonce, and chunks that each end with a tag. */
+const [NONCE_BYTES, CHUNK_BYTES, TAG_BYTES] = [16, 64 * 1024, 16];
 
 export class WrongPassphrase extends PlatformError {}
 export class DamagedBackup extends PlatformError {}
@@ -67,6 +70,16 @@ async function* unsealed(sealed: Chunks, passphrase: string): Chunks {
     // The library leaves its source open if it rejects the header.
     source.return().catch(() => undefined);
   }
+}
+
+/** The size of a sealed file's content. Null if `head` does not begin such a file. */
+export function plainBytes(head: Buffer, sealedBytes: number): number | null {
+  const text = head.toString('latin1');
+  if (!text.startsWith(MAGIC)) return null;
+  const end = HEADER_END.exec(text);
+  if (end === null) throw damagedBackup();
+  const chunked = sealedBytes - end.index - end[0].length - NONCE_BYTES;
+  return chunked - TAG_BYTES * Math.ceil(chunked / (CHUNK_BYTES + TAG_BYTES));
 }
 
 export function damagedBackup(cause?: unknown): PlatformError {
