@@ -177,6 +177,7 @@ test('takes only the services that an app needs, and only with the rights on the
   expect(included.toSorted()).toEqual(['agency-ada-db', 'agency-cache']);
   expect(notes).toContainEqual(expect.stringMatching(/--with APP: agency-bob$/));
   expect(await compose(path, 'config', '--services')).not.toContain('bob');
+  expect((await ash.tryKith(['export', 'agency'])).stderr).toMatch(/is a project.*agency-ada/s);
   expect((await ash.tryKith(['export', 'agency-ada', '--with', 'blog'])).stderr).toContain(
     'no other app "blog"',
   );

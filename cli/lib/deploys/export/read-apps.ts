@@ -3,7 +3,7 @@ import { privilegesOf } from '../../../../src/ledger/containers/privileges.ts';
 import { MARKER_VAR } from '../../../../src/lib/settings/compose-marker.ts';
 import type { Client } from '../../api/client.ts';
 import { orAbsent } from '../../api/or-absent.ts';
-import { CliError, UnreachableError, UsageError } from '../../line/cli-error.ts';
+import { ApiError, CliError, UnreachableError, UsageError } from '../../line/cli-error.ts';
 import { markerOf } from '../compose/apply/marker.ts';
 import { Field } from '../compose/file/field.ts';
 import { loadProject } from '../compose/file/project.ts';
@@ -36,7 +36,14 @@ export type Choice = {
 };
 
 export async function readApps(api: Client, wanted: string, { skip, add }: Choice): Promise<ExportedApps> {
-  const { id } = await api.get(`/apps/${encodeURIComponent(wanted)}`);
+  const { id } = await api.get(`/apps/${encodeURIComponent(wanted)}`).catch(async (error: unknown) => {
+    const project = await api.get(`/kith/projects/${encodeURIComponent(wanted)}`).catch(() => null);
+    if (project === null || !(error instanceof ApiError) || error.status !== 404) throw error;
+    throw new UsageError(
+      `"${wanted}" is a project`,
+      `Name one of its apps, which takes along those that it needs: ${project.services.map(({ app }) => app.name).join(', ')}`,
+    );
+  });
   const main = await readApp(api, id, { main: id, skip });
   const group = await readGroup(api, main);
   const others = group.filter((each) => each.id !== id);
