@@ -104,6 +104,10 @@ test.each<[string | Buffer, RegExp]>([
   ['', /is empty/],
   ['-- nothing\n', /is empty/],
   ['USE a;\nDO 1;\nUSE `b`;\nCREATE DATABASE c;', /several databases: a, b, c$/],
+  [
+    ['a', 'b'].map((name) => `-- Host: x    Database: ${name}\nCREATE TABLE t (id INT);\n`).join(''),
+    /several databases: a, b$/,
+  ],
   ["DO 1;\nINSERT INTO t VALUES ('a;\n", /cut off: it ends inside the statement that begins at line 2/],
   ['-- Adminer 4.8.1 MySQL 8.0.30 dump\nDO 1;\n', /cut off/],
   ['--\n-- PostgreSQL database dump\n--\n', /PostgreSQL/],

@@ -1,5 +1,6 @@
 import { once, addAbortListener } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
+import { finished } from 'node:stream/promises';
 import { Child, NO_DEADLINE, type RunError } from '../../../outside/run.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { missingProgram } from '../../lib/processes/missing-program.ts';
@@ -119,11 +120,14 @@ export class Program implements Disposable {
     }
   }
 
-  /** Runs the program on `input` until it exits, and ignores its output. */
-  async consume(input: AsyncIterable<Uint8Array>): Promise<void> {
-    this.#running.stdout.resume();
+  /** Runs the program on `input` until it exits. Only `onOutput` sees its output. */
+  async consume(input: AsyncIterable<Uint8Array>, onOutput?: (chunk: Buffer) => void): Promise<void> {
+    const { stdout } = this.#running;
+    const read = onOutput && finished(stdout.on('data', onOutput)).catch(() => null);
+    stdout.resume();
     await this.take(input);
     await this.#end();
+    await read;
   }
 
   #moved(): void {

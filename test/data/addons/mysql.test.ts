@@ -234,6 +234,30 @@ test('a dump that fails changes nothing, and the error names its line', async ()
   expect(sql(config, USE_ALL)).toBe(USED);
 });
 
+test('a load says what the server has changed, as in a file that was saved as Latin-1', async () => {
+  const { config } = await addon();
+  const rows =
+    "CREATE TABLE t (name TEXT CHARSET utf8mb4, photo BLOB, kind ENUM('a')) ENGINE=TokuDB;\nINSERT INTO t VALUES ('é', 'é', '');";
+  const latin1 = (text: string) => Buffer.from(text, 'latin1');
+  expect(await load(config, latin1(`SET sql_mode = '';\n${rows}`))).toEqual([
+    expect.stringContaining('lacks an engine'),
+    expect.stringMatching(/another encoding.* column `t`.`name`/),
+  ]);
+  const sound = rows.replace('TokuDB', 'InnoDB');
+  await expect(load(config, latin1(sound))).rejects.toThrow('for column `t`.`name`');
+  expect(await load(config, latin1(`SET sql_mode = '';\n${sound.replace('é', 'e')}`))).toEqual([]);
+});
+
+test('a load that a rotation overtakes changes nothing, and says what to do', async () => {
+  const { uuid, config } = await addon(SHOP);
+  const next = await provider.rotate({ uuid, config, generation: 'next' }, signal);
+  await provider.endOthers({ uuid, config: next }, signal);
+  await expect(load(config, 'CREATE TABLE t (id INT);', { resets: true })).rejects.toMatchObject({
+    hint: expect.stringContaining('rotated'),
+  });
+  expect(sql(next, USE_ALL)).toBe(USED);
+});
+
 test('a foreign dump drops no table and no rows without consent', async () => {
   const { config } = await addon(SHOP);
   const bare = 'CREATE TABLE customers (id INT PRIMARY KEY);\n';

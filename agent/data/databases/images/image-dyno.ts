@@ -106,9 +106,10 @@ export class ImageDyno {
     database: string,
     args: readonly string[],
     input: AsyncIterable<Uint8Array>,
+    onOutput?: (chunk: Buffer) => void,
   ): Promise<void> {
     using program = await this.#program(task, database, args);
-    await program.consume(input);
+    await program.consume(input, onOutput);
   }
 
   dump(database: string | null): AsyncGenerator<Uint8Array> {

@@ -3,6 +3,7 @@
  * Without it, only the app's own database is within reach. The dump then runs there, and a failure puts back a saved dump.
  */
 import { unpacked } from '../../../../outside/unpacked.ts';
+import { alteredRows, SHOW_WARNINGS } from '../../../../src/data/databases/mysql/altered-rows.ts';
 import { mustBeMeant } from '../../../../src/data/databases/mysql/plan-swap.ts';
 import { checkDump, readDump } from '../../../../src/data/databases/mysql/read-dump.ts';
 import { noTables } from '../../../../src/data/databases/mysql/refusal.ts';
@@ -79,8 +80,10 @@ async function loadInPlace(load: DatabaseLoad, tools: MysqlTools): Promise<reado
     );
   const run = async (dump: Chunks, selected: typeof only): Promise<readonly string[]> => {
     const read = readDump(unpacked(dump), { target, ...selected });
-    await dyno.feed('client', '', ['app', ...CLIENT_ARGS, `--database=${database}`], read.sql);
-    return read.report().warnings;
+    const altered = alteredRows(database);
+    const args = ['app', ...CLIENT_ARGS, SHOW_WARNINGS, `--database=${database}`];
+    await dyno.feed('client', '', args, read.sql, altered.read);
+    return [...altered.warnings(), ...read.report().warnings];
   };
   const saved = await load.saveForRollback();
   try {

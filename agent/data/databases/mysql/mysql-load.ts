@@ -11,6 +11,11 @@
  */
 import { unpacked } from '../../../../outside/unpacked.ts';
 import { listed } from '../../../../src/data/databases/listed-tables.ts';
+import {
+  alteredRows,
+  SHOW_WARNINGS,
+  withoutDatabase,
+} from '../../../../src/data/databases/mysql/altered-rows.ts';
 import { EDGE_BYTES, isOwnHead, mustBeWhole } from '../../../../src/data/databases/mysql/own-dump.ts';
 import {
   mustBeMeant,
@@ -119,13 +124,14 @@ async function runDump(job: Job, source: AsyncIterable<Uint8Array>): Promise<rea
   const target = parseTarget(await admin.query(TARGET_SQL, signal));
   const dump = readDump(source, { target, ...(tables !== undefined && { tables }) });
   const login = await makeScratch(admin, scratch, signal);
-  const start = () => tools.start([...CLIENT_ARGS, `--database=${scratch.loaded}`], login);
+  const start = () => tools.start([...CLIENT_ARGS, SHOW_WARNINGS, `--database=${scratch.loaded}`], login);
   // No other session locks the scratch database, so a silent client is building an index.
   using client = await Program.start('The load', start, signal, () => Promise.resolve(true));
-  await client.consume(dump.sql).catch((error: unknown) => {
+  const altered = alteredRows(scratch.loaded);
+  await client.consume(dump.sql, altered.read).catch((error: unknown) => {
     throw explained(error, scratch);
   });
-  return dump.report().warnings;
+  return [...altered.warnings(), ...dump.report().warnings];
 }
 
 function explained(error: unknown, { loaded }: Scratch): unknown {
@@ -139,7 +145,7 @@ function explained(error: unknown, { loaded }: Scratch): unknown {
         : 'Correct that statement, and try again';
   return new PlatformError(
     'invalid_params',
-    `The dump failed at line ${found.line}: ${found.message.replaceAll(`${loaded}.`, '')}`,
+    `The dump failed at line ${found.line}: ${withoutDatabase(found.message, loaded)}`,
     { hint: `Nothing was changed. ${advice}`, cause: error },
   );
 }
@@ -169,6 +175,12 @@ async function swapIn(job: Job, present: Contents, loaded: Contents, swap: Swap)
   using owner = await MysqlSession.open(tools, signal, {
     login: job.owner,
     args: [`--database=${database}`],
+  }).catch((cause: unknown) => {
+    if (!(cause instanceof PlatformError) || cause.code !== 'invalid_params') throw cause;
+    throw new PlatformError('conflict', `Cannot log in as the app. ${cause.message}`, {
+      hint: 'Nothing was changed. If its credentials were rotated meanwhile, repeat the restore',
+      cause,
+    });
   });
   const defaults = await sequenceDefaults(job);
   const unmovable = loaded.objects.filter(({ type }) => type === 'TRIGGER' || type === 'EVENT');

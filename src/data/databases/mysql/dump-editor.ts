@@ -60,6 +60,9 @@ export class DumpEditor {
   readonly #options: DumpOptions;
   readonly #tables = new Set<string>();
   readonly #objects = new Set<string>();
+  /** The database that the last comment has named, and that of each table. */
+  #source: string | null = null;
+  readonly #sources = new Map<string, string>();
   #hasRows = false;
   readonly #warnings = new Set<string>();
   /** Those that statements use. */
@@ -90,8 +93,9 @@ export class DumpEditor {
     if (CLOSING.test(text)) this.#isOpen = false;
     const [, bare, quoted] = DATABASE_COMMENT.exec(text) ?? [];
     const name = bare ?? quoted;
-    if (name !== undefined && this.#ownNames.size < NAMES_SHOWN)
-      this.#ownNames.add(Buffer.from(name, 'latin1').toString('utf8'));
+    if (name === undefined) return;
+    this.#source = Buffer.from(name, 'latin1').toString('utf8');
+    if (this.#ownNames.size < NAMES_SHOWN) this.#ownNames.add(this.#source);
   }
 
   /**
@@ -206,9 +210,18 @@ export class DumpEditor {
     }
     if (kind !== 'TABLE' || statement.key(kindAt - 1) === 'TEMPORARY') return '';
     this.#tables.add(name);
+    this.#noteSource(name);
     if (!isNew || (this.#dropped === name && this.#options.tables === undefined)) return '';
     const table = statement.source(named.last, named.last).replaceAll('\n', '');
     return `DROP TABLE IF EXISTS ${table} ${delimiter} DROP VIEW IF EXISTS ${table} ${delimiter} `;
+  }
+
+  /** In dumps that were joined into one file, a table of one database would replace that of another. */
+  #noteSource(table: string): void {
+    if (this.#source === null) return;
+    const earlier = this.#sources.get(table) ?? this.#source;
+    if (earlier !== this.#source) this.#databases.add(earlier).add(this.#source);
+    this.#sources.set(table, this.#source);
   }
 
   /** A dump may fill its database, but not change the server. */
