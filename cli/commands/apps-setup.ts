@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import { strayKeys } from '../../src/deploys/setups/stray-keys.ts';
 import { decodeText } from '../../src/lib/text/decode-text.ts';
 import { orAbsent } from '../lib/api/or-absent.ts';
 import { CONSENT_FLAGS, parseKinds } from '../lib/deploys/compose/consent.ts';
@@ -41,6 +42,7 @@ export default defineCommand({
       ...parsePairs(flags.env, 'Example: --env MODE=demo'),
     };
     const text = await readSetupText(world, dir);
+    for (const warning of strayKeys(text ?? '').warnings) context.screen.warn(`app.json: ${warning}`);
     const version = flags.version ?? (await git(sourcesAt(world, args.dir), 'rev-parse', 'HEAD'));
     const job = { dir, version, allow, secrets: { ...backupSecrets(world), config } };
     const known =

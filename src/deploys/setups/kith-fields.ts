@@ -235,6 +235,7 @@ export const kithFields = fields({
   layout: fields(layoutFields.partial().shape),
 }).partial();
 
+export const KITH_KEYS: readonly string[] = Object.keys(kithFields.shape);
 export type KithFields = Readonly<z.output<typeof kithFields>>;
 /** One of the fields, if it is present. */
 export type KithField<Key extends keyof KithFields> = NonNullable<KithFields[Key]>;

@@ -1,18 +1,22 @@
 import type { KithFields } from './kith-fields.ts';
 import { withoutEmpty } from './read-kith.ts';
 
-const SECRET_NAME = /PASS|PWD|SECRET|TOKEN|KEY|SALT|CREDENTIAL/i;
+const SECRET_NAME = /PASS|PWD|SECRET|TOKEN|KEY|SALT|CREDENTIAL|HOOK|DSN/i;
 /** Shorter values, such as "true", occur by chance. */
 const SECRET_CHARS_MIN = 6;
-/** A password in a URL, a named secret, a login header, or a common client's flag. A value that starts with $ is a config var. */
+/** A password or token in a URL, a named secret, a login header, or a common client's flag. A value that starts with $ is a config var. */
 const WRITTEN_SECRETS = [
   /:\/\/[^\s/:@]{0,200}:[^\s/@$][^\s/@]{0,500}@/,
+  /https?:\/\/[\w-]{16,500}@/,
+  // Webhooks and pings have theirs in the path: a UUID, or a long word of letters and digits.
+  /https?:\/\/[^\s"]{1,500}[/:](?:[\da-f]{8}(?:-[\da-f]{4}){3}-|(?=[a-z]{0,100}\d)(?=\d{0,100}[a-z])[a-z\d]{18})/i,
   /(?:pass(?:word|wd)?|pwd|secret|token|key)(?:=|\\?":\\?")[\\"']{0,2}[^\s$"'\\/]/i,
-  /--?[\w-]{0,30}(?:pass(?:word)?|secret|token)(?: |",")[\\"']{0,2}[^\s$"'\\/-]/i,
+  /--?[\w-]{0,30}(?:pass(?:word)?|secret|token|(?:api|access)[_-]?key)(?: |",")[\\"']{0,2}[^\s$"'\\/-]/i,
   /(?:authorization|cookie|-(?:key|token|secret))(?:": ?"|: ?)(?!(?:\w+ )?\$)\S/i,
   /\b(?:mysql|mariadb).{0,500}[ "]-p[\\"']{0,2}[^\s$"'\\]/,
   /\bredis-cli.{0,500} -a [\\"']{0,2}[^\s$"'\\]/,
-  /\bcurl\b.{0,500} (?:-u|--user) [^\s:]{1,200}:[^\s$]/,
+  /\b(?:sshpass(?:",)?|mongo[^;&|]{0,500})[ "]-p(?: |",")?[\\"']{0,2}[^\s$"'\\]/,
+  /\bcurl\b.{0,500} (?:-u ?|--user[ =])[^\s:]{1,200}:[^\s$]/,
 ];
 
 export type HasSecret = (value: unknown) => boolean;

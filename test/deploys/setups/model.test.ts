@@ -7,6 +7,7 @@ import { readKithFields, type KithFields } from '../../../src/deploys/setups/kit
 import { partsOf } from '../../../src/deploys/setups/parts.ts';
 import { compareParts } from '../../../src/deploys/setups/plan-setup.ts';
 import type { Change, Target } from '../../../src/deploys/setups/setup-types.ts';
+import { strayKeys } from '../../../src/deploys/setups/stray-keys.ts';
 import { secretFinder, withoutSecrets } from '../../../src/deploys/setups/without-secrets.ts';
 import { PlatformError } from '../../../src/errors.ts';
 
@@ -47,6 +48,20 @@ test.each([
   const { errors } = readKithFields(value);
   expect(errors).toHaveLength(1);
   expect(errors.join()).not.toContain('hunter22');
+});
+
+test.each([
+  ['{"Kith": {}}', ['unknown key "Kith". Did you mean "kith"?'], 0],
+  [
+    '{"kith": {"routing": {"allow": "home"}, "routing": {}}}',
+    ['"kith.routing": appears twice. Merge the two'],
+    0,
+  ],
+  ['{"kith": {}, "kith": {}}', ['"kith": appears twice. Merge the two'], 0],
+  ['{"routing": {"allow": "home"}, "image": "heroku/php", "name": "a", "name": "b"}', [], 1],
+  ['{"kith": {"jobs": [{"command": "{\\"a\\":"}, {"command": "}"}] /* "jobs": */ }}', [], 0],
+])('finds the keys of %s that would be lost', (text, errors, warnings) => {
+  expect(strayKeys(text)).toMatchObject({ errors, warnings: { length: warnings } });
 });
 
 test('a push reads the rest of a file whose key kith is invalid', () => {
@@ -178,6 +193,17 @@ test.each([
   ['curl -u ada:Hunter22 example.com', true],
   ['curl -H "X-Api-Key: Hunter22" example.com', true],
   ['redis-cli -a Hunter22 ping', true],
+  ['curl -d done https://hooks.example.com/services/T000/B000/XyZ123abcDEF456ghiJKL789', true],
+  ['curl https://ping.example.com/5f3a1c2e-1111-2222-3333-444455556666', true],
+  ['curl https://example.com/reports/2027/the-long-name-of-a-page/internationalization', false],
+  ['git pull https://ghp_abcdefghijklmnop@example.com/x', true],
+  ['git pull https://ada@example.com/x', false],
+  ['sshpass -p Hunter22 rsync a b', true],
+  ['sshpass -p "$PASSWORD" rsync a b', false],
+  ['sshpass -e ssh -p 22 attic', false],
+  ['sync --api-key Hunter22', true],
+  ['sort --key 2', false],
+  ['curl -uada:Hunter22 example.com', true],
 ])('finds a secret in %j: %s', (value, expected) => {
   const config = { API_TOKEN: 'opensesame', MODE: 'production', DATABASE_URL: 'postgres://u:dbword9@h/d' };
   expect(secretFinder(config)(value)).toBe(expected);

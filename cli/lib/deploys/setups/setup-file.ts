@@ -4,6 +4,7 @@ import { readManifest } from '../../../../outside/read-manifest.ts';
 import { readAppJson } from '../../../../src/deploys/builds/app-json.ts';
 import { readKithFields } from '../../../../src/deploys/setups/kith-fields.ts';
 import { setupOf, type AppSetup } from '../../../../src/deploys/setups/setup-types.ts';
+import { strayKeys } from '../../../../src/deploys/setups/stray-keys.ts';
 import { decodeText } from '../../../../src/lib/text/decode-text.ts';
 import { visibleText } from '../../../../src/lib/text/visible-text.ts';
 import { CliError } from '../../line/cli-error.ts';
@@ -34,14 +35,15 @@ export function textOrNull(file: string): Promise<string | null> {
 }
 
 export function hasKithKey(text: string | null): text is string {
-  return text !== null && readAppJson(text).appJson?.kith !== undefined;
+  if (text === null) return false;
+  return readAppJson(text).appJson?.kith !== undefined || strayKeys(text).errors.length > 0;
 }
 
 /** @throws CliError with every flaw of the file */
 export function parseSetup(text: string): AppSetup {
   const { appJson, errors } = readAppJson(text);
   const read = readKithFields(appJson?.kith);
-  const flaws = [...errors, ...read.errors];
+  const flaws = [...errors, ...read.errors, ...strayKeys(text).errors];
   if (appJson !== null && flaws.length === 0) return setupOf(appJson, read.kith);
   throw new CliError('Invalid app.json. Nothing was changed', {
     hint: flaws.map((flaw) => `app.json: ${visibleText(flaw)}`).join('\n'),
