@@ -1,8 +1,11 @@
 import { randomBytes } from 'node:crypto';
+import { rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { replaceFile } from '../../outside/replace.ts';
+import { CliError } from './line/cli-error.ts';
 import { fileError } from './line/file-error.ts';
+import { onInterrupt } from './on-interrupt.ts';
 
 const SYNC_BYTES = 16 * 1024 ** 2;
 
@@ -13,6 +16,7 @@ const SYNC_BYTES = 16 * 1024 ** 2;
 export async function writeWhole(target: string, sent: IncomingMessage): Promise<number> {
   // A unique name, so that neither a second download nor the remains of a killed one get in the way.
   const draft = `${target}.${randomBytes(4).toString('hex')}.partial`;
+  using _ = onInterrupt(() => rmSync(draft, { force: true }));
   let bytes = 0;
   async function* whole(): AsyncGenerator<Buffer> {
     // Syncing along the way leaves little to wait for at the end. The last sync reports any failure.
@@ -31,8 +35,13 @@ export async function writeWhole(target: string, sent: IncomingMessage): Promise
   try {
     await replaceFile(target, whole(), { draft });
   } catch (error) {
+    const isBroken = !sent.complete && !(error instanceof Error && 'syscall' in error);
     sent.destroy();
-    throw fileError(target, error);
+    if (!isBroken) throw fileError(target, error);
+    throw new CliError('The download was interrupted, so no file was saved', {
+      hint: 'Try again',
+      cause: error,
+    });
   }
   return bytes;
 }
