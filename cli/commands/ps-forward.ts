@@ -8,7 +8,7 @@ import { CliError, UnreachableError, UsageError } from '../lib/line/cli-error.ts
 import { defineCommand } from '../lib/line/command.ts';
 
 /** A database's name starts with a letter, but an add-on's id may not. */
-const PORTS = /^(?![\da-f]{8}-)[^a-z]|[:,]/i;
+const PORTS = /^(?![\da-f]{8}-)[^a-z]|[:,]|^PORT$/i;
 
 export default defineCommand({
   ofApp: true,
@@ -28,7 +28,7 @@ export default defineCommand({
   },
   details:
     "Without a port, it leads to the app's database, and prints a URL for a database tool. That may be an add-on, or a MySQL, MariaDB or PostgreSQL image in the app or its project. " +
-    "The word PORT stands for the dyno's $PORT. Only programs on this computer can connect. " +
+    "As REMOTE, the word PORT stands for the dyno's $PORT. Only programs on this computer can connect. " +
     "New connections follow a restart or a failover. It runs until you press Ctrl-C or lose access, and the app's log records who started it.",
   examples: [
     'kith ps:forward -a shop',
