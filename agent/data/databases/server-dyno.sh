@@ -9,6 +9,6 @@ export PGSSLMODE=${PGSSLMODE:-disable}
 said=$(mktemp) || exit
 "$@" 2>"$said"
 status=$?
-[ $status = 0 ] || { printf '%s' '@SAID@'; head --bytes=@SAID_LENGTH_MAX@ "$said"; }
+[ $status = 0 ] || { printf '%s' "$KITH_MARK"; head --bytes=@SAID_LENGTH_MAX@ "$said"; }
 rm -f "$said"
 exit $status

@@ -29,10 +29,8 @@ type Env = Readonly<Record<string, string>>;
 /** Looks up the server dyno for a URL in the ledger. Returns null if Kith does not run that server. */
 export type ServerDynoAt = (url: URL) => ServerDyno | null;
 
-/** Separates a failed program's stdout from its stderr, because both arrive on one stream. */
-export const SAID = '--- kith: this program failed ---';
 export const SAID_LENGTH_MAX = 2_000;
-const RUN = readScript(import.meta.dirname, 'server-dyno.sh', { SAID, SAID_LENGTH_MAX });
+const RUN = readScript(import.meta.dirname, 'server-dyno.sh', { SAID_LENGTH_MAX });
 
 export function serverDynoAt(localPeer: LocalPeer): ServerDynoAt {
   return (url) => {
@@ -123,23 +121,20 @@ async function pump(
   onMark: () => void,
 ): Promise<string | null> {
   const decoder = new FrameDecoder();
-  const kept = SAID.length + SAID_LENGTH_MAX;
-  let [last, held]: [Buffer, Buffer] = [Buffer.alloc(0), Buffer.alloc(0)];
-  let isWhole = false;
+  /** From the mark on, or from what may be its start. */
+  let held: Buffer = Buffer.alloc(0);
   for await (const chunk of stream as AsyncIterable<Uint8Array>) {
     for (const { type, payload } of decoder.push(chunk)) {
-      if (type === FRAME.data && !isWhole) {
-        last = Buffer.concat([last, payload.subarray(-kept)]).subarray(-kept);
+      if (type === FRAME.data) {
         const bytes = held.length > 0 ? Buffer.concat([held, payload]) : payload;
         const at = markAt(bytes, mark);
-        held = bytes.subarray(at);
-        isWhole = held.length >= mark.length;
-        if (isWhole) onMark();
+        held = bytes.subarray(at, at + mark.length + SAID_LENGTH_MAX);
+        if (held.length >= mark.length) onMark();
         if (at > 0) stdout.write(bytes.subarray(0, at));
         await new Promise<void>((resolve) => whenDrained(stdout, resolve));
       } else if (type === FRAME.exit) {
-        if (parseExit(payload).status !== 0) return saidIn(last);
-        if (isWhole) return null;
+        if (parseExit(payload).status !== 0) return held.subarray(mark.length).toString().trim();
+        if (held.length >= mark.length) return null;
         throw new PlatformError('unavailable', "The end of the server's answer was lost", {
           hint: 'Try again',
         });
@@ -160,10 +155,4 @@ function markAt(bytes: Buffer, mark: string): number {
   const end = bytes.subarray(-mark.length).toString('latin1');
   const begun = end.slice(Math.max(0, end.lastIndexOf(mark.charAt(0))));
   return bytes.length - (mark.startsWith(begun) ? begun.length : 0);
-}
-
-function saidIn(output: Buffer): string {
-  const text = output.toString('utf8');
-  const at = text.lastIndexOf(SAID);
-  return at < 0 ? '' : text.slice(at + SAID.length).trim();
 }

@@ -4,11 +4,11 @@ import { expect, test } from 'vitest';
 import { follow } from '../../../agent/data/databases/server-dyno.ts';
 import { encodeFrame, FRAME } from '../../../src/api/dynos/attach-frames.ts';
 
-async function outcomeOf(chunks: (mark: string) => string[]) {
+async function outcomeOf(chunks: (mark: string) => string[], status = 0) {
   const [near, far] = duplexPair();
   const running = await follow({}, ({ KITH_MARK = '' }) => {
     for (const chunk of chunks(KITH_MARK)) far.write(encodeFrame(FRAME.data, Buffer.from(chunk)));
-    far.write(encodeFrame(FRAME.exit, { status: 0, signal: null }));
+    far.write(encodeFrame(FRAME.exit, { status, signal: null }));
     return Promise.resolve(near);
   });
   return { output: await text(running.stdout), end: await running.ended };
@@ -24,4 +24,8 @@ test('the mark is no part of the output, wherever it is split', async () => {
 test('a program whose output lacks the mark has failed, whatever its status', async () => {
   const { end } = await outcomeOf(() => ['INSERT INTO posts']);
   expect(end).toMatchObject({ message: "The end of the server's answer was lost" });
+});
+
+test("a program's error is no part of its output", async () => {
+  expect(await outcomeOf((mark) => [`${mark}no `, 'tables\n'], 1)).toEqual({ output: '', end: 'no tables' });
 });

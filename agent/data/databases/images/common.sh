@@ -20,7 +20,7 @@ setting() {
 # Holds back stderr, and prints it after a failure. The dyno may have no writable folder.
 reporting() {
   { said=$("$@" 2>&1 >&7); } 7>&1 && return
-  printf %s '@SAID@'
+  printf %s "$KITH_MARK"
   printf %s "$said" | grep -vE '^WARNING|unknown variable .loose' | head -c @SAID_LENGTH_MAX@
   exit 1
 }

@@ -13,7 +13,7 @@ import { type ImageServer, imageServersOf } from '../../../../src/lib/databases/
 import { BY_KITH } from '../../../lib/by-kith.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
 import { Program, type Running } from '../program.ts';
-import { follow, SAID, SAID_LENGTH_MAX } from '../server-dyno.ts';
+import { follow, SAID_LENGTH_MAX } from '../server-dyno.ts';
 
 export type Survey = {
   /** False if Kith can log in only as the app's user, as with a random root password. */
@@ -21,7 +21,7 @@ export type Survey = {
   readonly databases: readonly string[];
 };
 
-const script = (name: string): string => readScript(import.meta.dirname, name, { SAID, SAID_LENGTH_MAX });
+const script = (name: string): string => readScript(import.meta.dirname, name, { SAID_LENGTH_MAX });
 const SCRIPTS = { mysql: script('mysql.sh'), postgresql: script('postgresql.sh') };
 /** A first start creates the server's files. */
 const START_MS = 120_000;
