@@ -18,14 +18,13 @@ export type Applied = {
 
 /** @throws PlatformError if the app must not run without a change that lacks consent */
 export function mustHaveConsent(changes: readonly Change[], allow: readonly ConsentKind[]): void {
-  const open = lackingConsent(changes, allow);
-  const vital = open.filter(({ isVital }) => isVital);
+  const vital = lackingConsent(changes, allow).filter(({ isVital }) => isVital);
   if (vital.length === 0) return;
   throw new PlatformError(
     'forbidden',
     `These changes need your consent: ${vital.map(({ title }) => title).join('; ')}`,
     {
-      hint: `To give it, run \`kith apps:setup\` with --allow ${[...new Set(open.map(({ consent }) => consent))].join(',')}`,
+      hint: `To give it, run \`kith apps:setup\` with --allow ${[...new Set([...allow, ...vital.map(({ consent }) => consent)])].join(',')}`,
     },
   );
 }
