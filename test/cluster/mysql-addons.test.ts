@@ -154,7 +154,7 @@ test('a restore point and the trash bring the rows back', SLOW, async () => {
   expect(await sql('SELECT * FROM total')).toBe('1');
 });
 
-test('a review app gets a database of its own', SLOW, async () => {
+test('a review app gets its own database', SLOW, async () => {
   await ash.kith(['pipelines:create', 'store', '--stage', 'staging', '-a', 'shop']);
   await ash.kith(['review-apps:enable', '-p', 'store']);
   const dir = writeApp(join(cluster.dir, 'request'));
@@ -172,7 +172,7 @@ test('a review app gets a database of its own', SLOW, async () => {
   expect([await counts(app.name), await counts('shop')]).toEqual([{ seeds: 0 }, { later: 0, notes: 1 }]);
 });
 
-test('a destroyed add-on downloads as .sql, whatever its name', SLOW, async () => {
+test('a destroyed add-on with a custom name downloads as .sql', SLOW, async () => {
   await ash.kith(['apps:create', 'gone', '--no-remote']);
   await ash.kith(['addons:create', 'mysql', '--name', 'ledger', '--wait', '-a', 'gone']);
   const { id } = await ash.call<{ id: string }>('/apps/gone');

@@ -14,18 +14,18 @@ async function outcomeOf(chunks: (mark: string) => string[], status = 0) {
   return { output: await text(running.stdout), end: await running.ended };
 }
 
-test('the mark is no part of the output, wherever it is split', async () => {
+test('strips the end mark from the output, even if it arrives in pieces', async () => {
   for (let at = 0; at <= 37; at += 1) {
     const outcome = await outcomeOf((mark) => ['a~', `b~${mark.slice(0, at)}`, mark.slice(at)]);
     expect(outcome).toEqual({ output: 'a~b~', end: null });
   }
 });
 
-test('a program whose output lacks the mark has failed, whatever its status', async () => {
+test('fails if the end mark is missing, even after exit status 0', async () => {
   const { end } = await outcomeOf(() => ['INSERT INTO posts']);
   expect(end).toMatchObject({ message: "The end of the server's answer was lost" });
 });
 
-test("a program's error is no part of its output", async () => {
+test('keeps the error text out of the output', async () => {
   expect(await outcomeOf((mark) => [`${mark}no `, 'tables\n'], 1)).toEqual({ output: '', end: 'no tables' });
 });
