@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { PassThrough, Writable, type Duplex } from 'node:stream';
 import { readScript } from '../../../outside/read-script.ts';
 import { asError, PlatformError, type ErrorRecord } from '../../../src/errors.ts';
@@ -16,6 +15,7 @@ import type { LocalPeer, OneOffRequest } from '../../../src/interfaces/local-pee
 import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import { whenDrained } from '../../lib/waiting/when-drained.ts';
+import { MarkedOutput, SAID_LENGTH_MAX } from '../lib/marked-output.ts';
 import type { Running } from './program.ts';
 
 /** The primary dyno of a database server that Kith runs. */
@@ -29,7 +29,6 @@ type Env = Readonly<Record<string, string>>;
 /** Looks up the server dyno for a URL in the ledger. Returns null if Kith does not run that server. */
 export type ServerDynoAt = (url: URL) => ServerDyno | null;
 
-export const SAID_LENGTH_MAX = 2_000;
 const RUN = readScript(import.meta.dirname, 'server-dyno.sh', { SAID_LENGTH_MAX });
 
 export function serverDynoAt(localPeer: LocalPeer): ServerDynoAt {
@@ -86,8 +85,8 @@ export async function startBesideServer(
 
 /** Starts a script that includes end-mark.sh, and adapts its attach stream to `Running`. */
 export async function follow(env: Env, start: (env: Env) => Promise<Duplex>): Promise<Running> {
-  const mark = `~${randomUUID()}`;
-  const stream = await start({ ...env, KITH_MARK: mark });
+  const output = new MarkedOutput();
+  const stream = await start({ ...env, KITH_MARK: output.mark });
   const stdout = new PassThrough();
   let isOpen = true;
   const endInput = (): void => {
@@ -105,7 +104,7 @@ export async function follow(env: Env, start: (env: Env) => Promise<Duplex>): Pr
     },
   });
   stream.on('error', () => {});
-  const ended = pump(stream, stdout, mark, endInput).catch((error: unknown) => asError(error));
+  const ended = pump(stream, stdout, output, endInput).catch((error: unknown) => asError(error));
   void ended.then(() => {
     stdout.end();
     stream.destroy();
@@ -117,24 +116,21 @@ export async function follow(env: Env, start: (env: Env) => Promise<Duplex>): Pr
 async function pump(
   stream: Duplex,
   stdout: PassThrough,
-  mark: string,
+  output: MarkedOutput,
   onMark: () => void,
 ): Promise<string | null> {
   const decoder = new FrameDecoder();
-  /** From the mark on, or from what may be its start. */
-  let held: Buffer = Buffer.alloc(0);
   for await (const chunk of stream as AsyncIterable<Uint8Array>) {
     for (const { type, payload } of decoder.push(chunk)) {
       if (type === FRAME.data) {
-        const bytes = held.length > 0 ? Buffer.concat([held, payload]) : payload;
-        const at = markAt(bytes, mark);
-        held = bytes.subarray(at, at + mark.length + SAID_LENGTH_MAX);
-        if (held.length >= mark.length) onMark();
-        if (at > 0) stdout.write(bytes.subarray(0, at));
-        await new Promise<void>((resolve) => whenDrained(stdout, resolve));
+        const bytes = output.push(payload);
+        if (output.said !== null) onMark();
+        if (bytes.length > 0) stdout.write(bytes);
+        // A killed program must end even if nobody reads, or it would count against the host's limit for ever.
+        await new Promise<void>((resolve) => whenDrained(stdout, resolve, stream));
       } else if (type === FRAME.exit) {
-        if (parseExit(payload).status !== 0) return held.subarray(mark.length).toString().trim();
-        if (held.length >= mark.length) return null;
+        if (parseExit(payload).status !== 0) return output.said?.trim() ?? '';
+        if (output.said !== null) return null;
         throw new PlatformError('unavailable', "The end of the server's answer was lost", {
           hint: 'Try again',
         });
@@ -146,13 +142,4 @@ async function pump(
   throw new PlatformError('unavailable', 'Lost the connection to the server during the dump or restore', {
     hint: 'Try again once it is up',
   });
-}
-
-/** Where the mark begins, also if its rest is still to come. Otherwise the length. */
-function markAt(bytes: Buffer, mark: string): number {
-  const whole = bytes.indexOf(mark);
-  if (whole >= 0) return whole;
-  const end = bytes.subarray(-mark.length).toString('latin1');
-  const begun = end.slice(Math.max(0, end.lastIndexOf(mark.charAt(0))));
-  return bytes.length - (mark.startsWith(begun) ? begun.length : 0);
 }

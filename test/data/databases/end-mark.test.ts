@@ -1,6 +1,6 @@
 import { duplexPair } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { follow } from '../../../agent/data/databases/server-dyno.ts';
 import { encodeFrame, FRAME } from '../../../src/api/dynos/attach-frames.ts';
 
@@ -28,4 +28,13 @@ test('fails if the end mark is missing, even after exit status 0', async () => {
 
 test('keeps the error text out of the output', async () => {
   expect(await outcomeOf((mark) => [`${mark}no `, 'tables\n'], 1)).toEqual({ output: '', end: 'no tables' });
+});
+
+test('a killed program ends although nobody reads its output', async () => {
+  const [near, far] = duplexPair();
+  const running = await follow({}, () => Promise.resolve(near));
+  for (let count = 0; count < 16; count += 1) far.write(encodeFrame(FRAME.data, Buffer.alloc(32_768)));
+  await vi.waitFor(() => expect(running.stdout).toMatchObject({ writableNeedDrain: true }));
+  running.kill();
+  expect(await running.ended).toBeInstanceOf(Error);
 });

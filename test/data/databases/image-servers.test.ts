@@ -8,7 +8,6 @@ import {
 } from '../../../src/data/databases/images/plan-sql-restore.ts';
 import { fitScript } from '../../../src/data/databases/images/postgres-script.ts';
 import { databaseOfTrashed, trashedDumpName } from '../../../src/data/databases/images/trashed-dump.ts';
-import { untilMark } from '../../../agent/data/backups/sql-copies/until-mark.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
 import { imageServersOf, type Unseal } from '../../../src/lib/databases/image-servers.ts';
@@ -188,13 +187,6 @@ describe('a script of pg_dump', () => {
   ])('refuses %j', async (dump, why) => {
     await expect(fit(dump)).rejects.toThrow(why);
   });
-});
-
-test('a dump without its final mark does not count as complete', async () => {
-  const read = async (...chunks: string[]) =>
-    (await untilMark(Readable.from(chunks.map((each) => Buffer.from(each))), 'MARK').next()).value;
-  expect(String(await read('rowsMA', 'RK'))).toBe('rows');
-  expect(await read('rows')).toBeNull();
 });
 
 test('a single table comes only from a database that is known', () => {

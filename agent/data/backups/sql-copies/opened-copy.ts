@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { freemem } from 'node:os';
 import { join } from 'node:path';
@@ -11,17 +10,17 @@ import { ISOLATED_PATH } from '../../../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../../../src/interfaces/slug-files.ts';
 import type { ImageEngine, ImageLogin } from '../../../../src/lib/databases/image-servers.ts';
 import { plainLine } from '../../../../src/lib/text/plain-text.ts';
-import { untilMark } from './until-mark.ts';
+import { MarkedOutput } from '../../lib/marked-output.ts';
 import { type Bench, isolatedMemoryMiB } from '../test-restores/open-database.ts';
 
-type Verdict = { readonly outcome: string; readonly detail: string; readonly rest: Buffer };
+type Verdict = { readonly outcome: string; readonly detail: string };
 
 /** Beside the volume's files, because no password may be an argument. */
 const LOGIN = 'login';
 const script = (name: string): string =>
   readScript(import.meta.dirname, name, { LOGIN: join(ISOLATED_PATH, LOGIN) });
 const SCRIPTS = { mysql: script('mysql.sh'), postgresql: script('postgresql.sh') };
-const VERDICT = '\nkith-verdict ';
+const VERDICT = /^\nkith-verdict (\w+) ([^\n]*)\n/;
 const DETAIL_LENGTH_MAX = 400;
 
 /** @param path the server's folder, below the bench's */
@@ -41,7 +40,6 @@ export function openedCopy(
       detail = verdict.detail;
       if (verdict.outcome === 'absent') continue;
       if (verdict.outcome !== 'passed') break;
-      yield verdict.rest;
       return detail;
     }
     throw new PlatformError('precondition_failed', `Cannot read the backup's database: ${detail}`, {
@@ -72,32 +70,29 @@ async function* runIn(
   path: string,
   words: readonly string[],
 ): AsyncGenerator<Uint8Array, Verdict> {
-  const [mark, done, memoryMiB] = [randomUUID(), new AbortController(), isolatedMemoryMiB(freemem())];
+  const [marked, done, memoryMiB] = [new MarkedOutput(), new AbortController(), isolatedMemoryMiB(freemem())];
   if (memoryMiB === null)
     throw new PlatformError(
       'no_capacity',
       "Cannot read the backup's database: its host has too little free memory",
     );
   const output = new PassThrough({ highWaterMark: 256 * 1024 }).on('error', () => undefined);
-  const spec = { slug, folder, script, args: [path, mark, ...words], memoryMiB, output };
+  const spec = { slug, folder, script, args: [path, marked.mark, ...words], memoryMiB, output };
   const ended = runtime.runIsolated(spec, AbortSignal.any([signal, done.signal])).then(
     () => void output.end(),
     (error: unknown) => void output.destroy(asError(error)),
   );
   try {
-    const last = yield* untilMark(output, mark);
-    const at = last?.lastIndexOf(VERDICT) ?? -1;
-    if (last === null || at < 0)
-      return {
-        outcome: 'untried',
-        detail: `its server ended early. It needs /bin/sh, and may use ${memoryMiB} MiB of memory`,
-        rest: Buffer.alloc(0),
-      };
-    const [outcome = '', ...said] = last
-      .toString('utf8', at + VERDICT.length)
-      .trim()
-      .split(' ');
-    return { outcome, detail: plainLine(said.join(' '), DETAIL_LENGTH_MAX), rest: last.subarray(0, at) };
+    for await (const chunk of output as AsyncIterable<Buffer>) {
+      const bytes = marked.push(chunk);
+      if (bytes.length > 0) yield bytes;
+      const [, outcome, said = ''] = VERDICT.exec(marked.said ?? '') ?? [];
+      if (outcome !== undefined) return { outcome, detail: plainLine(said.trim(), DETAIL_LENGTH_MAX) };
+    }
+    return {
+      outcome: 'untried',
+      detail: `its server ended early. It needs /bin/sh, and may use ${memoryMiB} MiB of memory`,
+    };
   } finally {
     done.abort();
     await ended;

@@ -12,8 +12,9 @@ import { ENGINES } from '../../../../src/lib/databases/engines.ts';
 import { type ImageServer, imageServersOf } from '../../../../src/lib/databases/image-servers.ts';
 import { BY_KITH } from '../../../lib/by-kith.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
+import { SAID_LENGTH_MAX } from '../../lib/marked-output.ts';
 import { Program, type Running } from '../program.ts';
-import { follow, SAID_LENGTH_MAX } from '../server-dyno.ts';
+import { follow } from '../server-dyno.ts';
 
 export type Survey = {
   /** False if Kith can log in only as the app's user, as with a random root password. */

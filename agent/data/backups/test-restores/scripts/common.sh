@@ -11,7 +11,7 @@ server=''
 
 # verdict passed|failed|untried|absent TEXT
 verdict() {
-  printf '\nkith-verdict %s %s\n' "$1" "$2"
+  printf '%s\nkith-verdict %s %s\n' "${KITH_MARK-}" "$1" "$2"
   exit 0
 }
 
