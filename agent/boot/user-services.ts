@@ -149,13 +149,8 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
   );
   const clusterBuilds = openClusterBuilds({ ...agent, local: builds, log: buildLog });
   const survey = openHostSurvey(agent.mesh, localPeer);
-  const servers = new AgentServers({
-    ...agent,
-    addons,
-    builds,
-    survey,
-  });
   const here = addressHere(runtime.internalHost);
+  const servers = new AgentServers({ ...agent, addons, builds, survey, here });
   const redisServers = new AgentRedisServers({ localPeer, addons, servers, survey, here });
   const backupParts: BackupParts = {
     ...agent,

@@ -116,7 +116,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'cluster/mysql-commands',
     'browser/{data,files,protection,restore-cluster}',
     'cluster/{addons,addons-builtin,backups,copies,failover,live-copies,managed-servers,mixed-services,mysql-server,restic,rollback}',
-    'cluster/{bucket-restore,five-years,folder-backups,late-volumes,missing-backups,old-backups,server-setup,stolen-databases,test-restores,volumes}',
+    'cluster/{bucket-restore,five-years,folder-backups,late-volumes,missing-backups,old-backups,server-restores,server-setup,stolen-databases,test-restores,volumes}',
     'docker/{dashboard-*,dead-agent,folders,freezer,managed-servers,mysql-server,visible-mounts,volume-links}',
     'docker/{everyday,image-servers,restore}',
     'heroku-cli/addons',

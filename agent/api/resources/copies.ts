@@ -88,7 +88,7 @@ export async function restoreCopy(
   if (sql?.isLoaded === true) return sql.warnings;
   if (tables !== undefined) throw new PlatformError('invalid_params', 'Choose either tables or a path');
   await api.backups.restoreVolume(source, ref, path);
-  return [...(sql?.warnings ?? []), ...(await restoreWarnings(request, ref))];
+  return [...(sql?.warnings ?? []), ...(await finishRestore(request, ref))];
 }
 
 /** A backup of the cluster gives each volume its own files. */
@@ -106,12 +106,14 @@ async function asSql(
   return (await imageSql()).restoreAsSql(request, { data, ...from }, into, wish);
 }
 
-/** Refuses nothing, because restoring a server's older data is the first step back from an upgrade. */
-export async function restoreWarnings(request: ApiRequest, ref: VolumeRef): Promise<readonly string[]> {
+/** Returns warnings. Refuses nothing, because restoring a server's older data is the first step back from an upgrade. */
+export async function finishRestore(request: ApiRequest, ref: VolumeRef): Promise<readonly string[]> {
   const app = request.appNamed(ref.app, 'operate');
   const volume = mustFindVolume(app, ref.volume);
-  const arrival = await request.api.servers.checkArrival({ app, volume }, writerOf(volume));
-  return arrival.isServer ? arrivalWarnings(arrival) : [];
+  const { servers, closing } = request.api;
+  const arrival = await servers.checkArrival({ app, volume }, writerOf(volume));
+  if (!arrival.isServer) return [];
+  return arrival.obstacle === null ? servers.mendAfterRestore(app.id, closing) : arrivalWarnings(arrival);
 }
 
 export async function downloadCopy(request: ApiRequest, copy: DataCopy): Promise<null> {

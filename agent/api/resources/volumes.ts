@@ -33,7 +33,7 @@ import { mustSuitShares } from './volume-shares.ts';
 import { unsuitableCopy } from '../../../src/api/data/copy.ts';
 import { volumePathShape } from '../../../src/api/endpoints/backups.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
-import { mustFindCopy, mustTakePaths, restoreCopy, restoreWarnings } from './copies.ts';
+import { mustFindCopy, mustTakePaths, restoreCopy, finishRestore } from './copies.ts';
 import { arrivalWarnings } from '../../../src/data/volumes/plan-arrival.ts';
 import { partnerWarnings } from '../../../src/data/volumes/partner-warnings.ts';
 import { SERVER_TYPE } from '../../../src/lib/databases/servers.ts';
@@ -193,7 +193,7 @@ async function restore(request: ApiRequest, path: string | null): Promise<Reply<
     if (sql?.isLoaded === true) return ok(placed(request, ref.volume, sql.warnings));
     await api.backups.restoreVolume({ kind: 'upload', ...upload }, ref, path);
     return ok(
-      placed(request, ref.volume, [...(sql?.warnings ?? []), ...(await restoreWarnings(request, ref))]),
+      placed(request, ref.volume, [...(sql?.warnings ?? []), ...(await finishRestore(request, ref))]),
     );
   } finally {
     await api.volumes.drop(archive.id);

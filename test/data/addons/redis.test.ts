@@ -3,7 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { createClient } from '@redis/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { addressHere } from '../../../agent/data/databases/address-here.ts';
-import { mustBeNewEnough, Redis } from '../../../agent/data/databases/redis/redis.ts';
+import { inherit } from '../../../agent/data/databases/redis/inherit.ts';
+import { mustBeNewEnough, Redis, usersOf } from '../../../agent/data/databases/redis/redis.ts';
 import { redisAdvice } from '../../../src/lib/databases/redis/advice.ts';
 import type { AddonId } from '../../../src/ids.ts';
 import { freePort } from '../../helpers/free-port.ts';
@@ -123,19 +124,38 @@ test('a move cannot both succeed and be given up', async () => {
   });
 });
 
-test("a rotation on an extra server takes over the keys from another add-on's backup", async () => {
+async function inheritOn({ url }: RedisProcess, database: string, mayInherit: boolean): Promise<string> {
+  const heir = newId();
+  const login = Object.assign(new URL(url), {
+    username: usersOf(heir)[0],
+    password: 'new',
+    pathname: database,
+  });
+  await new RedisServer(url, addressHere('127.0.0.1')).with(signal, async (admin) => {
+    for (const _ of ['first', 'repeated']) await inherit(admin, heir, login, () => mayInherit);
+  });
+  return login.href;
+}
+
+test.each(['', '/2', '/5'])(
+  "an add-on inherits a restored server's keys, in its own database %s",
+  async (path) => {
+    await using restored = await RedisProcess.start();
+    const former = await made(on(restored.url), newId());
+    await send(former, 'SET', 'cat', 'Tom');
+    expect(await send(await inheritOn(restored, path, true), 'GET', 'cat')).toBe('Tom');
+    await expect(send(former, 'GET', 'cat')).rejects.toThrow('WRONGPASS');
+  },
+);
+
+test('an add-on gets into an empty server, but inherits no keys that are forbidden or ambiguous', async () => {
   await using restored = await RedisProcess.start();
-  const former = await made(on(restored.url), newId());
-  await send(former, 'SET', 'cat', 'Tom');
-  const provider = new Redis(
-    () => ({}),
-    secretFor,
-    addressHere('127.0.0.1'),
-    () => restored.url,
-  );
-  const { REDIS_URL = '' } = await provider.rotate({ uuid: newId(), config: {}, generation: 'next' }, signal);
-  expect(await send(REDIS_URL, 'GET', 'cat')).toBe('Tom');
-  await expect(send(former, 'GET', 'cat')).rejects.toThrow('WRONGPASS');
+  const first = await inheritOn(restored, '/2', false);
+  await send(first, 'SET', 'cat', 'Tom');
+  await expect(send(await inheritOn(restored, '/2', false), 'PING')).rejects.toThrow('WRONGPASS');
+  await made(on(restored.url), newId());
+  await expect(send(await inheritOn(restored, '/2', true), 'PING')).rejects.toThrow('WRONGPASS');
+  expect(await send(first, 'GET', 'cat')).toBe('Tom');
 });
 
 test('confines an add-on to its own database', async () => {

@@ -17,15 +17,12 @@ import {
   primaryDyno,
   SERVER_TYPE,
   serverAt,
-  serverUrl,
 } from '../../../../src/lib/databases/servers.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { AddonId, AppId, ReleaseId } from '../../../../src/ids.ts';
-import type { AddonConfig } from '../../../../src/interfaces/addon-provider.ts';
 import type { Addons } from '../../../../src/interfaces/addons.ts';
-import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
 import type { Addon } from '../../../../src/ledger/addons/addon-types.ts';
-import { findAddonById, isGoing } from '../../../../src/ledger/addons/attachments.ts';
+import { findAddonById } from '../../../../src/ledger/addons/attachments.ts';
 import type { Command } from '../../../../src/ledger/command.ts';
 import type { Duty } from '../../../../src/ledger/duty.ts';
 import { isSameSealed } from '../../../../src/ledger/same-sealed.ts';
@@ -36,25 +33,18 @@ import {
   serverCheck,
   type OwnServer,
 } from '../../../../src/ledger/thefts/password-duties.ts';
-import { closedBy, hasOutdatedLogins } from '../../../../src/ledger/volumes/recovery.ts';
+import { hasOutdatedLogins } from '../../../../src/ledger/volumes/recovery.ts';
 import { SECRET_KEY } from '../../../../src/ledger/volumes/roles-types.ts';
 import { dynosByApp } from '../../../../src/lib/reports/dynos-by-app.ts';
-import type { AddressHere } from '../address-here.ts';
 import { secretMaker } from '../secret-maker.ts';
 import { PostgresServer } from '../postgres/postgres-server.ts';
-import { endEarlySessions, mendLogins } from './mend-logins.ts';
-import type { Wanted } from './mending-types.ts';
-import { startInServer } from '../server-dyno.ts';
+import { endEarlySessions } from './mend-logins.ts';
+import { adminUrlOf, mendServer, urlOf, wantedLogin, type MendParts } from './mend-server.ts';
 
 const MEND_MS = 120_000;
 
-export type PasswordParts = {
-  readonly localPeer: LocalPeer;
-  readonly addons: Pick<Addons, 'sealSetting'> & {
-    configOf(addon: Addon): AddonConfig;
-    serverUrl(service: string): URL | null;
-  };
-  readonly here: AddressHere;
+export type PasswordParts = MendParts & {
+  readonly addons: Pick<Addons, 'sealSetting'> & { serverUrl(service: string): URL | null };
 };
 
 export function replacePasswords(parts: PasswordParts, { key }: Duty, signal: AbortSignal): Promise<void> {
@@ -142,7 +132,7 @@ class PasswordWorker {
   #newProviderUrl(server: OwnServer): string | null {
     const { localPeer, addons } = this.#parts;
     const url = addons.serverUrl(server.kind.provider);
-    const { username, password } = new URL(this.#adminUrl(server));
+    const { username, password } = new URL(adminUrlOf(this.#parts, server));
     if (url?.username !== username || serverAt(localPeer.view(), url) !== server.app.id) return null;
     return url.password === password ? null : Object.assign(url, { password }).href;
   }
@@ -161,7 +151,7 @@ class PasswordWorker {
 
   #hasSafeServer(addon: Addon): boolean {
     const view = this.#parts.localPeer.view();
-    const server = this.#serverOf(serverAt(view, this.#urlOf(addon)));
+    const server = this.#serverOf(serverAt(view, urlOf(this.#parts, addon)));
     if (server === undefined) return true;
     return (
       !hasExposedPassword(view, server) && this.#hasRestarted(server) && this.#newProviderUrl(server) === null
@@ -172,7 +162,7 @@ class PasswordWorker {
   #mustStayOnServer(addon: Addon): void {
     const { localPeer, addons } = this.#parts;
     if (extraServerOf(localPeer.view(), addon.id) !== null) return;
-    if (addons.serverUrl(addon.service)?.host === this.#urlOf(addon)?.host) return;
+    if (addons.serverUrl(addon.service)?.host === urlOf(this.#parts, addon)?.host) return;
     throw new PlatformError('conflict', `"${addon.name}" is not at the address of its provider's server`, {
       hint: 'If that server has its data, rotate its credentials yourself. Otherwise move the data to a new add-on, and destroy this one',
     });
@@ -180,57 +170,25 @@ class PasswordWorker {
 
   /** Returns whether all logins match the ledger. If not, it returns when another attempt can do more. */
   async #mend(server: OwnServer): Promise<boolean> {
-    const asked = new Map<AddonId, Wanted>();
-    const wanted = (id: AddonId): Wanted => {
-      const now = this.#wanted(server, id);
-      asked.set(id, now);
-      return now;
-    };
     const signal = AbortSignal.any([this.#signal, AbortSignal.timeout(MEND_MS)]);
     const { app, kind, volume } = server;
     const upAt = primaryDyno(app, this.#parts.localPeer.peers())?.since ?? 0;
     if (kind.engine === 'postgresql' && volume?.recovery === undefined)
-      await endEarlySessions(new PostgresServer(this.#adminUrl(server), this.#parts.here), upAt, signal);
-    await mendLogins(kind.engine, {
-      url: this.#adminUrl(server),
-      here: this.#parts.here,
-      dyno: { start: (...program) => startInServer(this.#parts.localPeer, app.id, program) },
-      wanted,
-      signal,
-    });
+      await endEarlySessions(
+        new PostgresServer(adminUrlOf(this.#parts, server), this.#parts.here),
+        upAt,
+        signal,
+      );
+    const asked = await mendServer(this.#parts, server, signal);
     const hasChanged = (): boolean =>
-      asked.entries().some(([id, was]) => String(was) !== String(this.#wanted(server, id)));
+      asked.entries().some(([id, was]) => String(was) !== String(wantedLogin(this.#parts, server, id)));
     if (asked.values().some((was) => was === 'later')) await this.#until(hasChanged);
     else if (!hasChanged()) return true;
     return false;
   }
 
-  #wanted({ app }: OwnServer, id: AddonId): Wanted {
-    const view = this.#parts.localPeer.view();
-    const addon = findAddonById(view, id);
-    // This peer may not have heard of a new add-on yet.
-    if (addon === null || addon.state === 'provisioning') return 'unknown';
-    if (isGoing(addon)) return 'none';
-    if (addon.rotation !== null || hasExposedConfig(view, addon) || closedBy(view, id) !== undefined)
-      return 'later';
-    const url = this.#urlOf(addon);
-    const home = serverAt(view, url);
-    if (url === null || home === null) return 'unknown';
-    // Any user's app can pose as a server, so only the one in the URL gets the password.
-    return home === app.id ? url : 'none';
-  }
-
   #serverOf(id: AppId | null): OwnServer | undefined {
     return ownServers(this.#parts.localPeer.view().apps).find(({ app }) => app.id === id);
-  }
-
-  #adminUrl({ app, kind, password }: OwnServer): string {
-    const plain = this.#parts.localPeer.open(app.id, PASSWORD_VAR, password);
-    return serverUrl(kind.engine, plain, app.ports.get(SERVER_TYPE)?.number ?? 0);
-  }
-
-  #urlOf(addon: Addon): URL | null {
-    return URL.parse(Object.values(this.#parts.addons.configOf(addon))[0] ?? '');
   }
 
   /** Never resolves once the server needs another check, because that ends this duty. */

@@ -54,15 +54,16 @@ export async function claimAlone(admin: RedisAdmin, uuid: AddonId, database: num
   return Number(await admin.send('EVAL', CLAIM, '1', BOOKS, uuid, ...range)) >= 0;
 }
 
-/**
- * Gives the add-on the data of the only other one, which a restored backup has brought to its server.
- * @returns that other add-on, or null if there is none or several
- */
-export async function inherit(admin: RedisAdmin, uuid: AddonId): Promise<AddonId | null> {
-  const [only, ...others] = await databasesOfUsers(admin);
-  if (only === undefined || others.length > 0 || only[0] === uuid) return null;
-  await assign(admin, uuid, only[1]);
-  return only[0] as AddonId;
+type Place = { readonly id: AddonId; readonly database: string };
+
+/** Moves one add-on's keys and record to another, all at once. */
+export async function handOver(admin: RedisAdmin, from: Place, to: Place): Promise<void> {
+  await admin.send('SELECT', BOOKS_DATABASE);
+  await admin.send('MULTI');
+  await admin.send('SWAPDB', from.database, to.database);
+  await admin.send('HDEL', BOOKS, from.id);
+  await admin.send('HSET', BOOKS, to.id, to.database);
+  await admin.send('EXEC');
 }
 
 export async function assign(admin: RedisAdmin, uuid: AddonId, database: string): Promise<void> {

@@ -18,7 +18,7 @@ import {
 import { INTERNAL_HOST } from '../../../../src/lib/names/internal-host.ts';
 import type { AddressHere } from '../address-here.ts';
 import { databaseIn, providerIdOf } from '../../../../src/data/databases/redis/database-zero.ts';
-import { claim, claimAlone, databaseOf, release, inherit } from './redis-databases.ts';
+import { claim, claimAlone, databaseOf, release } from './redis-databases.ts';
 import { dumpKeys, restoreKeys } from './redis-dump.ts';
 import { replayDump } from './redis-replay.ts';
 import { sendUsersToFollower } from './replica/users.ts';
@@ -134,10 +134,7 @@ export class Redis implements BuiltInProvider {
     const [first, second] = usersOf(uuid);
     const next = usernameOf(config) === first ? second : first;
     const wasPlain = beganPlain(config);
-    const isExtra = this.#extraUrl(uuid, this.#settings(ID)['server'] ?? '') !== null;
     return server.with(signal, async (admin) => {
-      const former = isExtra ? await inherit(admin, uuid) : null;
-      if (former !== null) await admin.send('ACL', 'DELUSER', ...usersOf(former));
       // The server may have been restored from a backup that is older than the add-on.
       if (URL.parse(config['REDIS_URL'] ?? '')?.pathname === '' && (await databaseOf(admin, uuid)) === null)
         await claimAlone(admin, uuid, 0);

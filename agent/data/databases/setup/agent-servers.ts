@@ -53,11 +53,12 @@ import { nearApp } from '../../../../src/hosts/nearness/near-app.ts';
 import { areNear, placesOf } from '../../../../src/hosts/nearness/places.ts';
 import { carriesPrograms } from '../../../../src/data/databases/setup/fetched-programs.ts';
 import { mustHaveFormat } from '../../../../src/upgraded.ts';
+import type { MendParts } from '../passwords/mend-server.ts';
 
 /** After this wait, the add-on's worker reports a setback. It tries again until the add-on is overdue. */
 const STACK_MS = 30 * 60_000;
 
-export type ServersParts = SiteParts & ReaderParts & { readonly versions: VersionSurvey };
+export type ServersParts = SiteParts & ReaderParts & MendParts & { readonly versions: VersionSurvey };
 
 /** Keeps no state: the ledger shows how far a setup has come (`src/data/databases/setup/plan-setup.ts`). */
 export class AgentServers implements Servers {
@@ -119,6 +120,11 @@ export class AgentServers implements Servers {
     const found = await this.#versionObstacle(owned, kind.engine, host);
     const obstacle = found === null ? arrival.obstacle : `"${host.facts.name}" ${found}`;
     return { ...arrival, obstacle };
+  }
+
+  async mendAfterRestore(app: AppId, signal: AbortSignal): Promise<readonly string[]> {
+    const { mendAfterRestore } = await import('../passwords/mend-after-restore.ts');
+    return mendAfterRestore({ ...this.#parts, untilUp: this.untilUp.bind(this) }, app, signal);
   }
 
   async #versionObstacle(
