@@ -177,6 +177,7 @@ export async function startApi(
       builds,
       replicas: { replicate: async () => {} },
       survey: async () => [],
+      here: (url) => url,
     }),
     redisServers: new AgentRedisServers({
       localPeer,

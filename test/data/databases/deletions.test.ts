@@ -2,7 +2,8 @@ import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { adoptLocale } from '../../../agent/data/databases/postgres/postgres-databases.ts';
 import { rolesOf } from '../../../agent/data/databases/postgres/postgres-roles.ts';
-import { claimAlone, inherit, release } from '../../../agent/data/databases/redis/redis-databases.ts';
+import { inherit } from '../../../agent/data/databases/redis/inherit.ts';
+import { claimAlone, release } from '../../../agent/data/databases/redis/redis-databases.ts';
 import { replayDump } from '../../../agent/data/databases/redis/redis-replay.ts';
 import { DEFAULT_LOCALE } from '../../../src/data/databases/postgres-locale.ts';
 import { DUMP_START } from '../../../src/data/databases/redis-dump.ts';
@@ -57,8 +58,10 @@ test("Redis empties only the add-on's own database, and before another can get i
 });
 
 test('an add-on takes over neither a shared Redis server nor data on it', async () => {
-  const { admin } = redisWith(2, 3);
-  expect([await claimAlone(admin, addonId(4), 0), await inherit(admin, addonId(4))]).toEqual([false, null]);
+  const { admin, sent } = redisWith(2, 3);
+  expect(await claimAlone(admin, addonId(4), 0)).toBe(false);
+  await inherit(admin, addonId(4), new URL('redis://server.invalid'), () => true);
+  expect(sent).toEqual(['ACL LIST', 'ACL LIST']);
 });
 
 test.for([
