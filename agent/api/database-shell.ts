@@ -41,7 +41,7 @@ function attachedAddon(localPeer: LocalPeer, app: App, id: string): Addon | null
 }
 
 /** Null unless Kith runs the add-on's server. */
-function serverOf(localPeer: LocalPeer, addon: Addon): App | null {
+export function serverOf(localPeer: LocalPeer, addon: Addon): App | null {
   const view = localPeer.view();
   const key = `${addon.prefix}_URL`;
   const sealed = addon.config.get(key) ?? null;

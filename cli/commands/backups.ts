@@ -91,6 +91,8 @@ export default defineCommand({
     screen.note(
       'To bring one back, run `kith backups:restore ID`. Without --path, a copy of a volume replaces the whole volume',
     );
+    if (others.some(({ engine }) => engine !== null))
+      screen.note("A database server's copy needs --app APP, and gives that app its data in a new add-on");
   },
 });
 

@@ -299,3 +299,26 @@ test('backups to a directory need the passphrase from the environment', LONG, as
   await ash.kith(words, { env: PASSPHRASE });
   expect(await ash.kith(words)).toContain('Nothing to change');
 });
+
+test("hints about a Redis server's backups and earlier copies run as printed", LONG, async () => {
+  const hints = async (line: string): Promise<string[]> =>
+    [...(await cli.try(line)).stderr.matchAll(/`kith (.*?)`/g)].map(([, words = '']) => words);
+  const redis = (command: string): Promise<string> =>
+    ash.kith(['redis:cli', '-a', 'shop', ...command.split(' ')]);
+  const schedule = 'backups:schedule volume data -a kith-redis --to ash';
+  expect(await hints('backups:schedule database REDIS -a shop --to ash')).toEqual([schedule]);
+  await cli.run(schedule);
+
+  const archive = join(cluster.dir, 'redis.tar.zst');
+  await cli.run(`volumes:backup data -a kith-redis -o ${archive}`);
+  await redis('REDIS SET later yes');
+  await cli.run(`volumes:restore data ${archive} -a kith-redis --confirm data`);
+  const { other_copies: copies } = await cli.json<{ other_copies: { id: string }[] }>(
+    'backups -a kith-redis',
+  );
+  const restore = `backups:restore ${copies[0]?.id}`;
+  for (const line of [restore, `${restore} -a kith-redis`])
+    expect(await hints(line)).toEqual([`${restore} --app APP`]);
+  await cli.run(`${restore} --app shop --as EARLIER`);
+  expect(await redis('EARLIER GET later')).toContain('yes');
+});

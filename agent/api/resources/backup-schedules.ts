@@ -36,6 +36,10 @@ import { shortenedRetention } from '../../../src/data/backups/shortened-retentio
 import { DEFAULT_POLICY } from '../../../src/ledger/protection/policy.ts';
 import { changedSetting } from '../../../src/lib/changed-setting.ts';
 import { hasDumpBackups } from '../../../src/lib/databases/engines.ts';
+import { SERVER_VOLUME } from '../../../src/lib/databases/servers.ts';
+import { backupTargetText } from '../../../src/ledger/backups/describe-backup.ts';
+import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
+import { serverOf } from '../database-shell.ts';
 
 type Asked = BodyOf<typeof backupEndpoints.schedule>;
 
@@ -70,9 +74,7 @@ export function mustBeSqlDatabase(request: ApiRequest, app: App, name: string): 
   throw new PlatformError(
     'invalid_params',
     `"${addon.name}" is not a provisioned PostgreSQL or MySQL database`,
-    {
-      hint: "See `kith addons`. For Redis, back up the server's volume",
-    },
+    { hint: `See \`kith addons -a ${app.name}\`` },
   );
 }
 
@@ -186,11 +188,19 @@ async function end(request: ApiRequest): Promise<Reply<BackupScheduleResource>> 
   return ok({ ...backupScheduleResource(request.view(), schedule), ...(notes.length > 0 && { notes }) });
 }
 
-function subjectOf(request: ApiRequest, { subject }: Asked): BackupSubject {
+function subjectOf(request: ApiRequest, { subject, target }: Asked): BackupSubject {
   if (subject.type === 'cluster') return subject;
   const app = request.appNamed(subject.app, 'operate');
   if (subject.type === 'volume')
     return { type: 'volume', app: app.id, name: mustFindVolume(app, subject.name).name };
+  const found = mustFindAddon(request.view(), app, subject.name);
+  const server = hasDumpBackups(found.service) ? null : serverOf(request.api.localPeer, found);
+  if (server !== null) {
+    const to = shellQuote(backupTargetText(request.view(), targetOf(request, { target })));
+    throw new PlatformError('invalid_params', `"${found.name}" is backed up with its server's volume`, {
+      hint: `Run \`kith backups:schedule volume ${SERVER_VOLUME.name} -a ${server.name} --to ${to}\``,
+    });
+  }
   const addon = mustBeSqlDatabase(request, app, subject.name);
   return { type: 'database', app: addon.app, addon: addon.id };
 }

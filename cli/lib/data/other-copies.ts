@@ -3,7 +3,7 @@ import type { OtherCopiesResource, OtherCopyResource } from '../../../src/api/da
 import type { Client } from '../api/client.ts';
 import { loadFields, type LoadFlags } from './databases/load-flags.ts';
 import { openKept } from './databases/open-kept.ts';
-import { CliError, UsageError } from '../line/cli-error.ts';
+import { CliError, NoAppError, UsageError } from '../line/cli-error.ts';
 import { confirm } from '../line/confirm.ts';
 import type { Context } from '../line/context.ts';
 import { rollBack } from '../deploys/updates/roll-back.ts';
@@ -62,6 +62,7 @@ export async function restoreOther(
   if (kind === 'stuck') return restoreTrashed(context, id, flags);
   if (copy.engine !== null && flags.into === undefined) {
     mustTakeOnly(id, flags, ['app', 'database', 'as']);
+    await mustNameClient(context, copy);
     return openKept(context, id, flags.database, flags.as);
   }
   const rest = apps.some(({ name }) => name === flags.app) ? { ...flags, app: undefined } : flags;
@@ -74,6 +75,18 @@ export async function restoreOther(
   if (kind !== 'point') return overwrite(context, copy, flags);
   const wish = { to: id, data: 'restore', backsUp: true, confirmed: flags.confirm } as const;
   return rollBack(context.forApp(apps[0]?.name ?? ''), wish);
+}
+
+/** The app that runs a server has no database on it. */
+async function mustNameClient(context: Context, { id, apps }: OtherCopyResource): Promise<void> {
+  const named = await context
+    .app()
+    .catch((error: unknown) => (error instanceof NoAppError ? null : Promise.reject(error)));
+  if (named !== null && apps.every(({ name, destroyed }) => destroyed || name !== named)) return;
+  throw new UsageError(
+    `${id} is a copy of a database server, which comes back one database at a time`,
+    `Name an app that uses the server: \`kith backups:restore ${id} --app APP\`. It gets its data in a new add-on`,
+  );
 }
 
 /** @param isPart single files or folders, which may be missing now */

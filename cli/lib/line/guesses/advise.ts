@@ -121,7 +121,7 @@ function mainLines(guess: Guess): readonly string[] {
   if (rest.plain.length === 0 && rest.foreign.some((each) => each.task.flag === undefined)) return [];
   if (quoted !== null && hasAppWord) return [`To name an app, use -a: run ${quoted}`];
   // Without the list of apps, a plain word may still be one.
-  if (quoted !== null && error instanceof NoAppError && apps.length > 0)
+  if (quoted !== null && needsApp && error instanceof NoAppError && apps.length > 0)
     return [`For example, run ${quoted}`];
   return task !== undefined && (hasAppWord || error instanceof ExtraArgumentError) ? [task.advice] : [];
 }
