@@ -1,7 +1,9 @@
 import { dequal } from 'dequal';
 import { missingAddon } from '../../api/addons/missing-addon.ts';
 import { PlatformError } from '../../errors.ts';
+import { serverKind } from '../../lib/databases/engines.ts';
 import { serviceForHeroku } from '../../lib/databases/heroku-names.ts';
+import { mysqlAttachmentNames, partNames } from '../../lib/databases/mysql-vars.ts';
 import { CONTAINER_STACK, findStack } from '../../stacks.ts';
 import type { AddonWish } from '../builds/app-json.ts';
 import { creationOrder, lackingAddons, ownVar } from '../builds/heroku-push.ts';
@@ -19,12 +21,13 @@ export async function planBasics(
   wanted: AppSetup,
   secrets: Secrets,
 ): Promise<readonly Partial<SetupPlan>[]> {
+  const addons = planAddons(api, app, wanted);
   return Promise.all([
     planStack(api, app, wanted),
     planBuildpacks(api, app, wanted),
     // Saved config vars hold the URLs of the earlier add-ons. No release may get those.
-    planAddons(api, app, wanted),
-    planConfig(api, app, wanted, secrets.config ?? {}),
+    addons,
+    addons.then(({ coming = [] }) => planConfig(api, app, wanted, secrets.config ?? {}, coming)),
   ]);
 }
 
@@ -65,11 +68,13 @@ async function planBuildpacks(
   return { changes: [change('buildpacks:', title, set)] };
 }
 
+/** @param coming the vars that new add-ons will set */
 async function planConfig(
   api: SetupReader,
   app: PlannedApp,
   { env = [] }: AppSetup,
   given: Readonly<Record<string, string>>,
+  coming: readonly string[],
 ): Promise<Partial<SetupPlan>> {
   if (env.length + Object.keys(given).length === 0) return {};
   const path = appPath(app.name);
@@ -77,7 +82,7 @@ async function planConfig(
   const attachments = app.isNew === true ? [] : await api.get(`${path}/addon-attachments`);
   const { set, missing } = setupConfig({ env }, given);
   const isUnset = (key: string): boolean => !Object.hasOwn(present, key);
-  const added = Object.entries(set).filter(([key]) => isUnset(key));
+  const added = Object.entries(set).filter(([key]) => isUnset(key) && !coming.includes(key));
   const provided = attachments.flatMap((each) => each.config_vars);
   const differing = Object.keys(set).filter(
     (key) => !isUnset(key) && !provided.includes(key) && ![null, present[key]].includes(set[key]),
@@ -107,7 +112,7 @@ async function planAddons(
   api: SetupReader,
   app: PlannedApp,
   { addons }: AppSetup,
-): Promise<Partial<SetupPlan>> {
+): Promise<Partial<SetupPlan> & { readonly coming?: readonly string[] }> {
   if (addons === undefined) return {};
   const path = appPath(app.name);
   const used = app.isNew === true ? [] : await usedAddons(api, app.name);
@@ -137,12 +142,31 @@ async function planAddons(
       const title = `Create the add-on ${wish.plan}${wish.as === null ? '' : ` as ${wish.as}`}`;
       return change(`addon:${wish.as ?? at}`, title, (to) => createAddon(to, wish));
     }),
+    coming: varsOfNew(due.filter(isOffered), attached),
     kept: unlisted.map(({ name, plan }) => `add-on ${name} ${plan}`.trim()),
     warnings: [
       ...outside.map((wish) => `The app has its own ${ownVar(wish)}, so it gets no add-on ${wish.plan}`),
       ...due.filter((wish) => !isOffered(wish)).map((wish) => missingAddon(serviceOf(wish), app.name)),
     ],
   };
+}
+
+/** The vars that these add-ons will set. Only the built-in providers' are known beforehand. */
+function varsOfNew(
+  wishes: readonly AddonWish[],
+  attached: readonly { readonly name: string }[],
+): readonly string[] {
+  const taken = new Set(attached.map(({ name }) => name));
+  return wishes.flatMap(({ plan, as }) => {
+    const kind = serverKind(serviceForHeroku(plan.split(':')[0] ?? ''));
+    if (kind === null) return [];
+    const usual =
+      kind.engine === 'mysql' ? mysqlAttachmentNames(plan) : [kind.configVar.replace(/_URL$/, '')];
+    const name = as?.toUpperCase() ?? usual.find((each) => !taken.has(each));
+    if (name === undefined) return [];
+    taken.add(name);
+    return [`${name}_URL`, ...partNames(kind.provider, name)];
+  });
 }
 
 /** Without `confirm`, the API refuses to overwrite a config var. */

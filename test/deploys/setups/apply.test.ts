@@ -31,15 +31,28 @@ test('add-ons come before config vars, PostgreSQL first, and a var that was set 
   await harness.deployedApp();
   const api = clientOf(harness);
   const addons = ['mysql', 'heroku-postgresql'].map((plan) => ({ plan, as: null, options: {} }));
-  const config = { DATABASE_URL: 'postgres://old', MODE: 'live' };
+  const config = { DATABASE_URL: 'postgres://old', MYSQL_URL: 'mysql://old', DB_HOST: 'own', MODE: 'live' };
   const plans = await planBasics(api, { name: 'blog' }, { addons, kith: {} }, { config });
   const changes = plans.flatMap((each) => each.changes ?? []);
   expect(changes.map(({ title }) => title)).toEqual([
     'Create the add-on heroku-postgresql',
     'Create the add-on mysql',
-    'Set the config vars DATABASE_URL, MODE',
+    'Set the config vars DB_HOST, MODE',
   ]);
-  await api.patch('/apps/blog/config-vars', { DATABASE_URL: 'postgres://new' });
+  await api.patch('/apps/blog/config-vars', { DB_HOST: 'new' });
   await changes.at(-1)?.apply({ api, app: 'blog' } as Target);
-  expect(await api.get('/apps/blog/config-vars')).toEqual({ DATABASE_URL: 'postgres://new', MODE: 'live' });
+  expect(await api.get('/apps/blog/config-vars')).toEqual({ DB_HOST: 'new', MODE: 'live' });
+});
+
+test("a new app's plan leaves out the saved vars that its add-on will set", async () => {
+  await using harness = await startApi();
+  const addons = [{ plan: 'kith-mysql:mini', as: 'DATABASE', options: {} }];
+  const config = { DATABASE_URL: 'mysql://old', DB_HOST: 'old', WORDPRESS_DB_USER: 'old', MODE: 'live' };
+  const plans = await planBasics(
+    clientOf(harness),
+    { name: 'shop', isNew: true },
+    { addons, kith: {} },
+    { config },
+  );
+  expect(plans.flatMap((each) => each.changes ?? []).at(-1)?.title).toBe('Set the config vars MODE');
 });
