@@ -178,6 +178,7 @@ test("saved config vars do not lead an existing app to the original's add-on", L
   const vars = join(cluster.dir, 'shop.env');
   writeFileSync(vars, await cli.run('config --shell -a shop'));
   await cli.run('apps:create rebuilt --no-remote');
+  await cli.run('maintenance:on -a rebuilt');
   const line = `apps:setup ${dir} -a rebuilt --env-file ${vars} --confirm rebuilt`;
   await cli.run(line);
   const config = await ash.call<Record<string, string>>('/apps/rebuilt/config-vars');
@@ -186,6 +187,11 @@ test("saved config vars do not lead an existing app to the original's add-on", L
   const second = await cli.try(line);
   expect(second.stdout).toContain('Nothing to change');
   expect(second.stderr).not.toContain('REDIS_URL');
+  // The manual's order for a rebuild relies on this.
+  await formationMet(ash, 'rebuilt', 1);
+  expect(await statusOf('rebuilt')).toBe(503);
+  await cli.run('maintenance:off -a rebuilt');
+  await answers(ash, 'rebuilt', /^rebuilt web\.1/);
   await cli.run('apps:destroy rebuilt --confirm rebuilt');
 });
 
