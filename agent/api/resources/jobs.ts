@@ -3,7 +3,7 @@ import { jobEndpoints } from '../../../src/api/endpoints/jobs.ts';
 import { jobResource, jobRunResource, type JobResource } from '../../../src/api/dynos/job.ts';
 import type { JobRunResource } from '../../../src/api/dynos/job.ts';
 import type { Job } from '../../../src/ledger/jobs/job-types.ts';
-import { jobIdOf, jobsOf, mustFindJob } from '../../../src/ledger/jobs/jobs-of.ts';
+import { jobIdOf, jobKey, jobsOf, mustFindJob } from '../../../src/ledger/jobs/jobs-of.ts';
 import { mustBeReal } from '../../../src/ledger/settings/standing.ts';
 import { toJobSpec } from '../../../src/dynos/schedule/job-fields.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
@@ -25,15 +25,12 @@ async function create(
   request: ApiRequest,
   fields: BodyOf<typeof jobEndpoints.create>,
 ): Promise<Reply<JobResource>> {
-  const id = jobIdOf(request.freshId('job'));
-  await request.command({
-    type: 'job.add',
-    app: request.app().id,
-    job: id,
-    spec: toJobSpec(fields, 'forbid'),
-  });
+  const [app, spec] = [request.app(), toJobSpec(fields, 'forbid')];
+  const same = app.jobs.values().find((each) => fields.replace === true && jobKey(each) === jobKey(spec));
+  const id = same?.id ?? jobIdOf(request.freshId('job'));
+  await request.command({ type: 'job.add', app: app.id, job: id, spec, replaces: same !== undefined });
   const job = mustFindJob(request.app(), id);
-  logAction(request, job, 'added');
+  logAction(request, job, same === undefined ? 'added' : 'changed');
   return created(shown(request, job));
 }
 

@@ -14,7 +14,11 @@ export const jobEndpoints = {
   create: post('/kith/apps/:app/jobs', {
     title: 'Schedule a job',
     needs: 'operate',
-    body: jobFields.extend({ size: dynoSize.nullish() }),
+    body: jobFields.extend({
+      size: dynoSize.nullish(),
+      /** Gives these options to the job that has this schedule and command, instead of refusing a second one. */
+      replace: z.boolean().optional(),
+    }),
     isProtected: true,
     result: json<JobResource>(),
   }),

@@ -258,11 +258,7 @@ function jobPart(job: Job): Part {
     value: spec,
     shown: [shown, settingsText(options)].filter(Boolean).join(', '),
     stage: 'after',
-    async set(target) {
-      // A job cannot be edited, and the API refuses a second one like it.
-      await removeJob(target, name);
-      return target.api.post(`${kithPath(target.app)}/jobs`, job);
-    },
+    set: ({ api, app }) => api.post(`${kithPath(app)}/jobs`, { ...job, replace: true }),
   };
 }
 

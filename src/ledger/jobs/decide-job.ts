@@ -13,6 +13,8 @@ import { jobName } from '../../lib/text/job-name.ts';
 export function addJob(fold: Fold, command: CommandOf<'job.add'>): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
   const { job, spec } = command;
+  const body = { kind: 'job.add', app: app.id, job, spec } as const;
+  if (command.replaces === true) return [{ parents: headsOf(state.jobs.get(job)?.added), body }];
   if (state.jobs.has(job)) return []; // A retried request.
   const hint = 'See `kith schedule -a APP`, and remove a job with `kith schedule:remove JOB -a APP`';
   const same = jobsOf(app).find((other) => jobKey(other) === jobKey(spec));
@@ -24,7 +26,7 @@ export function addJob(fold: Fold, command: CommandOf<'job.add'>): readonly OpDr
     throw new PlatformError('invalid_params', `App "${app.name}" has reached the limit of ${JOBS_MAX} jobs`, {
       hint,
     });
-  return [{ parents: [], body: { kind: 'job.add', app: app.id, job, spec } }];
+  return [{ parents: [], body }];
 }
 
 export function removeJob(fold: Fold, command: CommandOf<'job.remove'>): readonly OpDraft[] {

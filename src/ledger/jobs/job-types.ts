@@ -49,5 +49,12 @@ export type JobBody =
 export type JobCommand =
   /** With `byStop`, it leaves a user's own pause as it is. */
   | ({ readonly type: 'job.pause'; readonly app: AppId } & PauseWish)
-  | { readonly type: 'job.add'; readonly app: AppId; readonly job: JobId; readonly spec: JobSpec }
+  | {
+      readonly type: 'job.add';
+      readonly app: AppId;
+      readonly job: JobId;
+      readonly spec: JobSpec;
+      /** `job` exists, and gets this spec. It keeps its runs. */
+      readonly replaces?: boolean;
+    }
   | { readonly type: 'job.remove'; readonly app: AppId; readonly job: JobId };

@@ -3,6 +3,7 @@ import type { ApiClient } from '../../../src/api/client.ts';
 import { kithFields } from '../../../src/deploys/setups/kith-fields.ts';
 import { partsOf } from '../../../src/deploys/setups/parts.ts';
 import { planBasics } from '../../../src/deploys/setups/plan-basics.ts';
+import { compareParts } from '../../../src/deploys/setups/plan-setup.ts';
 import type { Target } from '../../../src/deploys/setups/setup-types.ts';
 import { startApi, type Harness } from '../../api/harness.ts';
 
@@ -55,4 +56,23 @@ test("a new app's plan leaves out the saved vars that its add-on will set", asyn
     { config },
   );
   expect(plans.flatMap((each) => each.changes ?? []).at(-1)?.title).toBe('Set the config vars MODE');
+});
+
+test('a job changes in one step, so a refused change leaves it as it was', async () => {
+  await using harness = await startApi();
+  await harness.deployedApp();
+  const api = clientOf(harness);
+  const path = '/kith/apps/blog/jobs';
+  const job = { schedule: '@daily', command: 'rake clean', timeout_seconds: 60 };
+  const { id } = await api.post(path, job);
+  const change = (options: object): Promise<unknown> | undefined =>
+    compareParts(
+      partsOf({ kith: { jobs: [{ ...job, ...options }] } }),
+      partsOf({ kith: { jobs: [job] } }),
+    ).changes[0]?.apply({ api, app: 'blog' } as Target);
+  await expect(change({ size: 'huge' })).rejects.toThrow('size');
+  expect(await api.get(path)).toMatchObject([{ id, timeout_seconds: 60 }]);
+  await change({ timeout_seconds: 90 });
+  expect(await api.get(path)).toMatchObject([{ id, timeout_seconds: 90 }]);
+  await expect(api.post(path, job)).rejects.toThrow('already runs');
 });
