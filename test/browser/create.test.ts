@@ -36,6 +36,27 @@ test('creates an app from a folder, and keeps the form after a failure', async (
   await ui.audit('create-done');
 });
 
+test('copies an app with its data, and says why the copy stays stopped', async () => {
+  const kith = (line: string): Promise<string> => ui.ash.kith(line.split(' '));
+  const run = (app: string, script: string): Promise<string> => ui.ash.kith(['run', '-a', app, script]);
+  await kith('volumes:create data -a uploaded');
+  await kith('volumes:mount data web:/app/data -a uploaded');
+  await run('uploaded', 'echo saved > data/note');
+  await ui.go('apps/uploaded/settings');
+  await ui.act('Copy uploaded', { 'Copy the data too': true }, 'Copy');
+  await ui.sees('uploaded-staging is deployed, but runs no dyno');
+  await ui.sees('kith features:enable open-copy -a uploaded-staging');
+  await ui.audit('copy-done');
+  await kith('features:enable open-copy -a uploaded-staging');
+  expect(await run('uploaded-staging', 'cat data/note')).toContain('saved');
+
+  await ui.go('apps/uploaded/settings');
+  await ui.act('Copy uploaded', {}, 'Copy');
+  await ui.sees('uploaded-staging is running');
+  await answers(ui.ash, 'uploaded-staging', /one web.1 hello/);
+  await ui.send('DELETE', '/apps/uploaded-staging');
+});
+
 test('renames an app, and destroys it only with its name', async () => {
   await ui.go('apps/uploaded/settings');
   await ui.act('Rename uploaded', { 'New name': 'renamed' }, 'Rename');
