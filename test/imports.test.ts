@@ -28,7 +28,7 @@ test('the core does not import the agent or the CLI', () => {
 
 test('the core uses no sockets, files, clocks or randomness', () => {
   const modules =
-    /from 'node:(?!crypto'|stream'|http')[^']+'|Date\.now\(|performance\.now\(|Math\.random\(|random(?:Bytes|UUID|Int)\(/;
+    /from 'node:(?!buffer'|crypto'|stream'|http')[^']+'|Date\.now\(|performance\.now\(|Math\.random\(|random(?:Bytes|UUID|Int)\(/;
   const wrong = globSync('src/**/*.ts', { cwd: root }).filter((file) => {
     const code = readFileSync(join(root, file), 'utf8').replace(/\/\*[\s\S]*?\*\/|\/\/.*/g, '');
     return modules.test(code);

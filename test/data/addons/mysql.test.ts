@@ -234,18 +234,47 @@ test('a dump that fails changes nothing, and the error names its line', async ()
   expect(sql(config, USE_ALL)).toBe(USED);
 });
 
-test('a load says what the server has changed, as in a file that was saved as Latin-1', async () => {
+test('a load says what the server has changed', async () => {
   const { config } = await addon();
-  const rows =
-    "CREATE TABLE t (name TEXT CHARSET utf8mb4, photo BLOB, kind ENUM('a')) ENGINE=TokuDB;\nINSERT INTO t VALUES ('é', 'é', '');";
-  const latin1 = (text: string) => Buffer.from(text, 'latin1');
-  expect(await load(config, latin1(`SET sql_mode = '';\n${rows}`))).toEqual([
+  const file =
+    "SET sql_mode = ''; CREATE TABLE t (n INT, kind ENUM('a')) ENGINE=TokuDB; INSERT INTO t VALUES ('x', '');";
+  expect(await load(config, file)).toEqual([
     expect.stringContaining('lacks an engine'),
-    expect.stringMatching(/another encoding.* column `t`.`name`/),
+    expect.stringMatching(/changed values.* column `t`.`n`/),
   ]);
-  const sound = rows.replace('TokuDB', 'InnoDB');
-  await expect(load(config, latin1(sound))).rejects.toThrow('for column `t`.`name`');
-  expect(await load(config, latin1(`SET sql_mode = '';\n${sound.replace('é', 'e')}`))).toEqual([]);
+});
+
+test('a dump with raw BLOBs loads, but not if its text was saved as Latin-1', async () => {
+  // The empty ENUMs give more warnings than the server keeps by default.
+  const { config, database } = await addon(`SET sql_mode = '';
+    CREATE TABLE a (photo BLOB); INSERT INTO a VALUES (0x00FFE927);
+    CREATE TABLE t (name TEXT CHARSET utf8mb4, kind ENUM('a'), photo BLOB);
+    INSERT INTO t VALUES ${"('Bo', '', 0xFF), ".repeat(100)} ('Zoé', 'a', 0xE9);`);
+  const { args, env } = clientOf(config);
+  const options = args.filter((each) => each !== '-NBn' && each !== database);
+  const file = spawnSync('mariadb-dump', [...options, '--no-tablespaces', database], { env }).stdout.toString(
+    'latin1',
+  );
+  const stored = () =>
+    sql(config, "SELECT HEX(photo) FROM a; SELECT name, HEX(photo) FROM t WHERE kind = 'a';");
+  const loadText = (text: string) => load(config, Buffer.from(text, 'latin1'));
+  expect(await loadText(file)).toEqual([]);
+  expect(stored()).toBe('00FFE927\nZoé\tE9');
+
+  const saved = file.replace('Zo\xc3\xa9', 'Ren\xe9e');
+  const line = saved.split('\n').findIndex((each) => each.startsWith('INSERT INTO `t`')) + 1;
+  const hint = expect.stringMatching(/^Nothing was changed.*SET NAMES latin1/);
+  await expect(loadText(saved)).rejects.toMatchObject({
+    message: expect.stringMatching(`line ${line} .* column .t...name. at row 101`),
+    hint,
+  });
+  await expect(
+    loadText("CREATE TABLE a (name TEXT CHARSET utf8mb4); INSERT INTO a VALUES ('é');"),
+  ).rejects.toMatchObject({ hint });
+  expect([stored(), leftovers()]).toEqual(['00FFE927\nZoé\tE9', '']);
+
+  await loadText(saved.replace('SET NAMES utf8mb4', 'SET NAMES latin1'));
+  expect(stored()).toBe('00FFE927\nRenée\tE9');
 });
 
 test('a load that a rotation overtakes changes nothing, and says what to do', async () => {

@@ -79,10 +79,10 @@ async function loadInPlace(load: DatabaseLoad, tools: MysqlTools): Promise<reado
       { hint: "Nothing was changed. Set MYSQL_ROOT_PASSWORD to the server's root password, and try again" },
     );
   const run = async (dump: Chunks, selected: typeof only): Promise<readonly string[]> => {
-    const read = readDump(unpacked(dump), { target, ...selected });
+    const read = readDump(unpacked(dump), { target, isWatched: true, ...selected });
     const altered = alteredRows(database);
     const args = ['app', ...CLIENT_ARGS, SHOW_WARNINGS, `--database=${database}`];
-    await dyno.feed('client', '', args, read.sql, altered.read);
+    await dyno.feed('client', '', args, altered.guard(read.sql), altered.read);
     return [...altered.warnings(), ...read.report().warnings];
   };
   const saved = await load.saveForRollback();
@@ -100,7 +100,9 @@ async function loadInPlace(load: DatabaseLoad, tools: MysqlTools): Promise<reado
       throw cause;
     }
     throw new PlatformError('invalid_params', messageOf(cause), {
-      hint: 'The previous data is back in place',
+      hint: ['The previous data is back in place', (cause instanceof PlatformError ? cause.hint : null) ?? []]
+        .flat()
+        .join('. '),
       cause,
     });
   }

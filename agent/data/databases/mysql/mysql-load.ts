@@ -13,6 +13,8 @@ import { unpacked } from '../../../../outside/unpacked.ts';
 import { listed } from '../../../../src/data/databases/listed-tables.ts';
 import {
   alteredRows,
+  ENCODING_ADVICE,
+  losesText,
   SHOW_WARNINGS,
   withoutDatabase,
 } from '../../../../src/data/databases/mysql/altered-rows.ts';
@@ -122,13 +124,13 @@ async function replace(
 async function runDump(job: Job, source: AsyncIterable<Uint8Array>): Promise<readonly string[]> {
   const { tools, admin, scratch, signal, tables } = job;
   const target = parseTarget(await admin.query(TARGET_SQL, signal));
-  const dump = readDump(source, { target, ...(tables !== undefined && { tables }) });
+  const dump = readDump(source, { target, tables, isWatched: true });
   const login = await makeScratch(admin, scratch, signal);
   const start = () => tools.start([...CLIENT_ARGS, SHOW_WARNINGS, `--database=${scratch.loaded}`], login);
   // No other session locks the scratch database, so a silent client is building an index.
   using client = await Program.start('The load', start, signal, () => Promise.resolve(true));
-  const altered = alteredRows(scratch.loaded);
-  await client.consume(dump.sql, altered.read).catch((error: unknown) => {
+  const altered = alteredRows(scratch.loaded, 'Nothing was changed. ');
+  await client.consume(altered.guard(dump.sql), altered.read).catch((error: unknown) => {
     throw explained(error, scratch);
   });
   return [...altered.warnings(), ...dump.report().warnings];
@@ -142,7 +144,9 @@ function explained(error: unknown, { loaded }: Scratch): unknown {
       ? 'The dump runs in an empty database, so it must create each table that it uses. Dump those tables too, with their structure'
       : DENIED.has(found.number)
         ? 'A dump may change only its own database. Remove that statement'
-        : 'Correct that statement, and try again';
+        : losesText(found.number, found.message)
+          ? ENCODING_ADVICE
+          : 'Correct that statement, and try again';
   return new PlatformError(
     'invalid_params',
     `The dump failed at line ${found.line}: ${withoutDatabase(found.message, loaded)}`,

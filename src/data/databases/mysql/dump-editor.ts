@@ -20,6 +20,8 @@ export type DumpOptions = {
   readonly target?: Target | undefined;
   /** Load only these tables, with their rows, indexes and triggers. */
   readonly tables?: readonly string[] | undefined;
+  /** Adds the statements that `alteredRows` needs. */
+  readonly isWatched?: boolean;
 };
 
 export type DumpReport = {

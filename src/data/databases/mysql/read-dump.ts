@@ -4,6 +4,8 @@
  * Rows pass byte for byte, and so does every other string, except the name of an account, a collation or a mode. Each
  * statement stays on its line, so the server's error names the line of the user's file.
  */
+import { isUtf8 } from 'node:buffer';
+import { LINE_MARK } from './altered-rows.ts';
 import { DumpEditor, type DumpOptions, type DumpReport } from './dump-editor.ts';
 import { dumpText } from './dump-text.ts';
 import { StatementSplitter, type Piece } from './statement-splitter.ts';
@@ -32,6 +34,8 @@ export const LOAD_ARGS = [
 
 /** Tables come in any order, and other tables may refer to one that is replaced. */
 const FIRST = 'SET FOREIGN_KEY_CHECKS=0';
+/** Harmless warnings would crowd out the others. MySQL lets only an administrator change this. */
+const ALL_WARNINGS = ' /*M!100000 , max_error_count=65535 */';
 const NEWLINE = Buffer.from('\n');
 
 /** @param heldBytesMax for tests: the size from which a statement passes in parts */
@@ -44,12 +48,19 @@ export function readDump(
   const splitter = new StatementSplitter(take, heldBytesMax);
   let output: Buffer[] = [];
   let outputLine = 1;
-  let [isKept, hasBegun] = [false, false];
+  let [isKept, hasBegun, markedLine] = [false, false, 0];
+  const first = options.isWatched === true ? FIRST + ALL_WARNINGS : FIRST;
 
   function moveTo(line: number): void {
     if (line > outputLine)
       output.push(line === outputLine + 1 ? NEWLINE : Buffer.alloc(line - outputLine, '\n'));
     outputLine = line;
+  }
+
+  function mark(line: number): void {
+    if (line !== markedLine)
+      output.push(Buffer.from(`SELECT '${LINE_MARK}${line}' ${splitter.delimiter} `, 'latin1'));
+    markedLine = line;
   }
 
   function take(piece: Piece): void {
@@ -60,8 +71,10 @@ export function readDump(
       splitter.hasEscapes = editor.hasEscapes;
       isKept = edited !== null;
       if (edited === null) return;
-      if (!hasBegun) output.push(Buffer.from(`${FIRST} ${delimiter} `, 'latin1'));
+      if (!hasBegun) output.push(Buffer.from(`${first} ${delimiter} `, 'latin1'));
       hasBegun = true;
+      // A mark costs a round trip, so only statements that may be in another encoding get one.
+      if (options.isWatched === true) mark(piece.isWhole && isUtf8(piece.bytes) ? 0 : piece.line);
       output.push(...edited);
       outputLine = splitter.line;
     } else if (piece.tag === 'more') {
