@@ -454,26 +454,34 @@ test(
   },
 );
 
+/** The files of a server that has run `script`. */
+function copyAfter(script: string) {
+  const folder = join(mkdtempSync(join(service.home, 'copy-')), 'files');
+  mkdirSync(folder);
+  const first = join(folder, 'first.sql');
+  writeFileSync(first, script.replaceAll(/;\s*/g, ';\n'));
+  const args = [`--datadir=${folder}/data`, `--extra-file=${first}`, '--innodb-log-file-size=4M', '--force'];
+  expect(spawnSync('mariadb-install-db', ['--no-defaults', ...args]).status).toBe(0);
+  return openedCopy({ runtime, folder, slugs: [], signal: AbortSignal.timeout(90_000) }, 'mysql', 'data');
+}
+
 test(
   "a server's files that refuse Kith's login fail as SQL, instead of hanging",
   { tags: ['bubblewrap'] },
   async () => {
-    const folder = join(mkdtempSync(join(service.home, 'copy-')), 'files');
-    mkdirSync(folder);
-    const first = join(folder, 'first.sql');
-    writeFileSync(first, "FLUSH PRIVILEGES;\nCREATE USER kith_dump@localhost IDENTIFIED BY 'other';\n");
-    const args = [
-      `--datadir=${folder}/data`,
-      `--extra-file=${first}`,
-      '--innodb-log-file-size=4M',
-      '--force',
-    ];
-    expect(spawnSync('mariadb-install-db', ['--no-defaults', ...args]).status).toBe(0);
-    const copy = openedCopy(
-      { runtime, folder, slugs: [], signal: AbortSignal.timeout(60_000) },
-      'mysql',
-      'data',
-    );
+    const copy = copyAfter("FLUSH PRIVILEGES; CREATE USER kith_dump@localhost IDENTIFIED BY 'other';");
     await expect(text(copy.dump(null))).rejects.toThrow('Access denied');
   },
 );
+
+test("the SQL of a server's files leaves out only its broken views", { tags: ['bubblewrap'] }, async () => {
+  const copy =
+    copyAfter(`CREATE DATABASE shop; USE shop; CREATE TABLE t (a TEXT); INSERT INTO t VALUES ('Plums');
+    CREATE TABLE gone (a INT); CREATE VIEW \`old *\` AS SELECT a FROM gone; DROP TABLE gone;
+    CREATE DEFINER=gone@localhost VIEW orphan AS SELECT a FROM t; CREATE VIEW sound AS SELECT a FROM t;`);
+  const file = await text(copy.dump(null));
+  expect(file.match(/^-- Left out.*/gm)).toEqual(['-- Left out the broken view "shop.old *"']);
+  const { config } = await addon();
+  await load(config, file);
+  expect(sql(config, 'SELECT a FROM sound; SELECT a FROM orphan;')).toBe('Plums\nPlums');
+});

@@ -8,21 +8,30 @@ filled_databases() {
     AND table_schema NOT RLIKE '^kith_(new|old)_[0-9a-f]{16}\$' ORDER BY 1"
 }
 
+# One such view would fail the whole dump. Asking for the rows makes the server open each, as in mysql-contents.ts.
+broken_views() {
+  opened=$(ask --database="$1" --execute="SELECT table_comment <> 'VIEW', CONCAT(table_schema, '.', table_name), table_rows
+    FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'VIEW'" </dev/null) || return
+  printf '%s\n' "$opened" | grep '^1' | cut -f 2
+}
+
 # dump_sql [DATABASE]: without one, dumps all that have tables. A single database is not named, so that it loads into any other.
 dump_sql() {
-  if [ -n "$1" ]; then
-    set -- -- "$1"
-  else
-    names=$(filled_databases) || return
-    [ -n "$names" ] || { echo 'ERROR: the server has no tables' >&2 && return 1; }
-    set -f
-    IFS='
+  names=$1
+  [ -n "$names" ] || names=$(filled_databases) || return
+  [ -n "$names" ] || { echo 'ERROR: the server has no tables' >&2 && return 1; }
+  views=$(printf '%s\n' "$names" | while IFS= read -r name; do broken_views "$name" || exit; done) || return
+  set -f
+  IFS='
 '
-    # shellcheck disable=SC2086 # One name in each line.
-    set -- $names
-    unset IFS
-    if [ $# = 1 ]; then set -- -- "$1"; else set -- --databases -- "$@"; fi
-  fi
+  # shellcheck disable=SC2086 # One name in each line.
+  set -- $names
+  if [ $# = 1 ]; then set -- -- "$1"; else set -- --databases -- "$@"; fi
+  for view in $views; do
+    printf '%s\n' "-- Left out the broken view \"$view\""
+    set -- "--ignore-table=$view" "$@"
+  done
+  unset IFS
   # Definers are accounts. Only MariaDB's newer clients understand the line about the sandbox.
   # shellcheck disable=SC2016
   { status=$({ {
