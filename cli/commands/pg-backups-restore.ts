@@ -10,5 +10,7 @@ export default restoreCommand(ENGINES.postgresql, {
     // Without a reset, the status is that of other restores that the peer rejects.
     if (place.tag === 'addon' && (flags.reset || file.isRegular))
       await mustHaveFormat(file, 'custom', flags.reset ? 1 : 2);
+    // An add-on begins to change while the dump still arrives, so damage must show before.
+    if (place.tag === 'addon' && file.isSealed) for await (const _ of file.source());
   },
 });

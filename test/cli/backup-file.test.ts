@@ -16,7 +16,13 @@ async function opened(plain: Buffer, { passphrase = PASSPHRASE, cut = 0 } = {}) 
   await writeFile(join(dir.path, 'shop.dump.age'), sealed.subarray(0, sealed.length - cut));
   const world = { cwd: dir.path, env: { KITH_BACKUP_PASSPHRASE: passphrase } };
   const file = (await findBackup({ world } as never, 'shop.dump.age')) as BackupFile;
-  return { bytes: file.bytes, isSame: plain.equals(await buffer(file.source())) };
+  const chunks: Buffer[] = [];
+  try {
+    for await (const chunk of file.source()) chunks.push(chunk as Buffer);
+  } catch (error) {
+    return { error: String(error), isShort: Buffer.concat(chunks).length < file.bytes };
+  }
+  return { bytes: file.bytes, isSame: plain.equals(Buffer.concat(chunks)) };
 }
 
 test.each([0, 1, 65_536, 65_537, 200_000])(
@@ -26,8 +32,16 @@ test.each([0, 1, 65_536, 65_537, 200_000])(
   },
 );
 
-test('a wrong passphrase or a cut-off file is refused before anything is sent', async () => {
-  const plain = randomBytes(200_000);
-  await expect(opened(plain, { passphrase: 'another passphrase' })).rejects.toThrow('Wrong passphrase');
-  await expect(opened(plain, { cut: 1 })).rejects.toThrow('damaged or truncated');
+test('a wrong passphrase is refused before anything is sent', async () => {
+  await expect(opened(randomBytes(9), { passphrase: 'another passphrase' })).rejects.toThrow(
+    'Wrong passphrase',
+  );
+});
+
+// The last chunk has 100 bytes and a tag of 16.
+test.each([1, 100, 110, 116])('a file that lacks %i bytes fails before its announced length', async (cut) => {
+  expect(await opened(randomBytes(8 * 65_536 + 100), { cut })).toEqual({
+    error: expect.stringContaining('damaged or truncated'),
+    isShort: true,
+  });
 });

@@ -1,9 +1,12 @@
 // @module-tag restic
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { createReadStream, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { zstdDecompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
+import { sealStream } from '../../outside/age.ts';
+import { must } from '../../scripts/lib/kith.ts';
 import type { RecoveryResource } from '../../src/api/data/backup.ts';
 import type { CopyResource, RecoveryPreviewResource } from '../../src/api/data/copy.ts';
 import type { VolumeResource } from '../../src/api/data/volume.ts';
@@ -155,4 +158,27 @@ test('promotes the live copy of a removed host, and says what is lost', SLOW, as
   expect(await inVolume(cedar, 'spare', 'cat db-wal')).toBe('saved');
   expect(await inVolume(cedar, 'spare', 'cat b/f')).toBe('one');
   expect(await ash.kith(['volumes:recover', 'spare', ...APP])).toContain('now uses its live copy');
+});
+
+test('a sealed archive restores, but changes nothing if it is damaged or cut off', SLOW, async () => {
+  await post('/apps', { name: 'sealed' });
+  const { id } = await post<VolumeResource>('/kith/apps/sealed/volumes', { name: 'data', peer: 'ash' });
+  const stored = (): string => sh(`cat ${ash.dir}/volumes/${id}.*/f`);
+  const env = { KITH_BACKUP_PASSPHRASE: 'plum orchard wren' };
+  const file = join(cluster.dir, 'data.tar.age');
+  const restore = async (word: string, change: (sealed: Buffer) => Buffer) => {
+    // The padding makes the archive valid without its end.
+    sh(`echo ${word} >f; tar -cf data.tar f; truncate -s ${16 * 65_536 + 512} data.tar`);
+    const plain = createReadStream(join(cluster.dir, 'data.tar'));
+    writeFileSync(file, change(await buffer(sealStream(plain, env.KITH_BACKUP_PASSPHRASE, 2))));
+    return await ash.tryKith(['volumes:restore', 'data', file, '--confirm', 'data', '-a', 'sealed'], { env });
+  };
+  must(await restore('old', (sealed) => sealed));
+  for (const change of [
+    (sealed: Buffer) => sealed.subarray(0, -512),
+    (sealed: Buffer) => sealed.fill(0, 600_000, 600_100),
+  ]) {
+    expect((await restore('new', change)).stderr).toMatch(/damaged or truncated[^]*Nothing was changed/);
+    expect(stored()).toBe('old');
+  }
 });

@@ -23,7 +23,7 @@ export async function mustHaveFormat(
 ): Promise<void> {
   const stream = source();
   const { head } = await peek(stream, HEAD_BYTES).catch((error: unknown) => {
-    throw fileError(path, error);
+    throw error instanceof CliError ? error : fileError(path, error);
   });
   stream.destroy();
   const found = formatOf(head.subarray(0, HEAD_BYTES));
