@@ -2,12 +2,15 @@ import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
+import { PassThrough, pipeline } from 'node:stream';
 import { replaceFile } from '../../outside/replace.ts';
 import { CliError } from './line/cli-error.ts';
 import { fileError } from './line/file-error.ts';
 import { onInterrupt } from './on-interrupt.ts';
 
 const SYNC_BYTES = 16 * 1024 ** 2;
+/** Lets the download go on while the disk is busy. */
+const AHEAD_BYTES = 4 * 1024 ** 2;
 
 /**
  * Saves a response to a file that only its owner can read. `target` appears only once the download is complete.
@@ -23,7 +26,8 @@ export async function writeWhole(target: string, sent: IncomingMessage): Promise
     await using file = await open(draft, 'r+');
     let syncAt = SYNC_BYTES;
     const goOn = (): void => void (syncAt = bytes + SYNC_BYTES);
-    for await (const chunk of sent as AsyncIterable<Buffer>) {
+    const ahead = pipeline(sent, new PassThrough({ highWaterMark: AHEAD_BYTES }), () => {});
+    for await (const chunk of ahead as AsyncIterable<Buffer>) {
       bytes += chunk.length;
       yield chunk;
       if (bytes < syncAt) continue;

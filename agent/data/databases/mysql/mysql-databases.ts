@@ -37,6 +37,8 @@ const CONNECT = ['--no-defaults', '--protocol=tcp', '--host=127.0.0.1', '--skip-
 /** The file has no name, so it goes away with the program. The volume has a `tmp` if the dyno's own is in memory. */
 const SPOOL =
   'f=$(mktemp -p ~/data/tmp 2>/dev/null || mktemp) && exec 3>"$f" 4<"$f" && rm "$f" && "$@" >&3 && exec cat <&4';
+/** Each of the program's writes of 4 KiB would wake every process up to the client. One that exceeds the pipe would wait. */
+const BUFFERED = ['stdbuf', '--output=64K'];
 
 export class MysqlDatabases {
   readonly #settings: ProviderSettings;
@@ -200,7 +202,7 @@ export function toolsIn(dyno: ServerDyno, admin: MysqlLogin): DumpTools {
   return {
     start: (args, login) => run(['mariadb'], args, login ?? admin),
     startDump: (args, isSpooled) =>
-      run([...(isSpooled ? ['sh', '-c', SPOOL, 'sh'] : []), 'mariadb-dump'], args, admin),
+      run([...(isSpooled ? ['sh', '-c', SPOOL, 'sh'] : BUFFERED), 'mariadb-dump'], args, admin),
   };
 }
 
