@@ -223,7 +223,7 @@ test(
     await ui.act("Change the password of press's database", {}, 'Change');
     expect(await url()).not.toBe(before);
 
-    await actOnCard("Schedule backups of press's database", { Host: 'birch' }, 'Schedule');
+    await actOnCard("Schedule backups of press's database", {}, 'Schedule');
     await close();
     const backups = async () =>
       (await ui.send<CopyResource[]>('GET', '/kith/copies')).filter((each) => each.subject_name === name);
