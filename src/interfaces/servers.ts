@@ -36,8 +36,11 @@ export interface Servers {
   replaceScripts(server: Server): Promise<void>;
   /** Completes `planArrival` for any volume, by asking the host whether its programs can read a server's data. */
   checkArrival(owned: OwnedVolume, to: PeerId): Promise<Arrival>;
-  /** Gives the add-ons on a server their logins, after its volume was restored. @returns warnings */
-  mendAfterRestore(app: AppId, signal: AbortSignal): Promise<readonly string[]>;
+  /**
+   * If a server's volume has got a backup's files, gives its add-ons their logins. Returns warnings, and refuses nothing,
+   * because restoring a server's older data is the first step back from an upgrade.
+   */
+  finishRestore(owned: OwnedVolume, signal: AbortSignal): Promise<readonly string[]>;
   /** Whether this is an admin's new add-on, whose provider has neither a server nor other data. */
   startsFor(addon: Addon): boolean;
   /** Sets up the server for such an add-on. @throws PlatformError `setup_failed` if retrying would not help */

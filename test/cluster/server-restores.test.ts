@@ -2,7 +2,10 @@
 // @module-tag redis
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { useCluster } from './cluster.ts';
+import type { VolumeBackupResource } from '../../src/api/data/volume-backup.ts';
+import type { VolumeResource } from '../../src/api/data/volume.ts';
+import { eventually } from '../helpers/eventually.ts';
+import { useCluster, WAIT_MS } from './cluster.ts';
 import type { Peer } from './peer.ts';
 
 vi.setConfig({ testTimeout: 480_000 });
@@ -55,4 +58,16 @@ test("a server's backup from before a rotation lets the app in, and names a data
   await ash.kith(['addons:create', 'kith-postgresql', '--as', 'LATER', '--name', 'later', ...APP, '--wait']);
   expect(await restore(file, 'kith-postgresql')).toContain('The backup lacks "later"');
   expect(await ash.kith(['pg:psql', 'DATABASE', ...APP, '-c', 'TABLE cats'])).toContain('Tom');
+});
+
+test("a dead host's Redis comes back from a backup that is older than the app's password", async () => {
+  const [volume] = await ash.call<VolumeResource[]>('/kith/apps/kith-redis/volumes');
+  const [dead, heir] = volume?.peer.name === 'ash' ? [ash, birch] : [birch, ash];
+  await heir.kith(['volumes:backup', 'data', '--peer', heir.name, '-a', 'kith-redis']);
+  const [backup] = await heir.call<VolumeBackupResource[]>('/kith/apps/kith-redis/volume-backups');
+  await heir.kith(['redis:credentials:rotate', ...APP]);
+  dead.kill();
+  const recover = ['volumes:recover', 'data', '--from', backup?.id ?? '', '-a', 'kith-redis'];
+  await eventually(() => heir.json(recover), { withinMs: 2 * WAIT_MS, everyMs: 1_000 });
+  expect(await heir.kith(['redis:cli', ...APP, 'REDIS', 'GET', 'cat'])).toContain('Tom');
 });

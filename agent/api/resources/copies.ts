@@ -1,6 +1,4 @@
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
-import { writerOf } from '../../../src/ledger/volumes/holders.ts';
-import { arrivalWarnings } from '../../../src/data/volumes/plan-arrival.ts';
 import { z } from 'zod';
 import { mustBeAllowedCopy, visibleCopies } from '../../../src/api/data/copy-access.ts';
 import { copyResource, runningBackupResource, unsuitableCopy } from '../../../src/api/data/copy.ts';
@@ -106,14 +104,12 @@ async function asSql(
   return (await imageSql()).restoreAsSql(request, { data, ...from }, into, wish);
 }
 
-/** Returns warnings. Refuses nothing, because restoring a server's older data is the first step back from an upgrade. */
-export async function finishRestore(request: ApiRequest, ref: VolumeRef): Promise<readonly string[]> {
+export function finishRestore(request: ApiRequest, ref: VolumeRef): Promise<readonly string[]> {
   const app = request.appNamed(ref.app, 'operate');
-  const volume = mustFindVolume(app, ref.volume);
-  const { servers, closing } = request.api;
-  const arrival = await servers.checkArrival({ app, volume }, writerOf(volume));
-  if (!arrival.isServer) return [];
-  return arrival.obstacle === null ? servers.mendAfterRestore(app.id, closing) : arrivalWarnings(arrival);
+  return request.api.servers.finishRestore(
+    { app, volume: mustFindVolume(app, ref.volume) },
+    request.api.closing,
+  );
 }
 
 export async function downloadCopy(request: ApiRequest, copy: DataCopy): Promise<null> {

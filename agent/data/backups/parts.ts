@@ -72,7 +72,7 @@ export type BackupParts = {
   };
   readonly volumes: Volumes & { readonly restores: VolumeRestores };
   readonly replicas: Pick<Replicas, 'force'>;
-  readonly servers: Pick<Servers, 'checkArrival'>;
+  readonly servers: Pick<Servers, 'checkArrival' | 'finishRestore'>;
   readonly stillTrees: StillTrees;
   readonly hostFolders: { readonly sight: (name: string) => Promise<Sighting> };
   readonly runtime: Pick<Runtime, 'runIsolated' | 'takesDefaultStack'>;

@@ -39,10 +39,8 @@ export async function recoverFromBackup(parts: BackupParts, asked: Asked): Promi
   await untilReady(parts, look());
   const { app, volume } = look();
   if (files !== null) notes.push(restoredNote({ app, volume }, files));
-  // Only the unpacked files tell their version.
-  const arrival = await parts.servers.checkArrival({ app, volume }, localPeer.self);
-  const warnings = arrival.isServer ? arrivalWarnings(arrival) : [];
-  if (volume.recovery === undefined) return [...new Set([...notes, ...warnings])];
+  if (volume.recovery === undefined)
+    return [...new Set([...notes, ...(await parts.servers.finishRestore({ app, volume }, parts.closing))])];
   const server = { app, volume, recovery: volume.recovery };
   return [...notes, ...(await finishRecovery(parts, server, remainingWork(localPeer.view(), server, asked)))];
 }

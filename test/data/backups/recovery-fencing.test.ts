@@ -43,7 +43,7 @@ function lostVolume() {
     localPeer: { ...parts.localPeer, command: () => Promise.reject(new Error('Took over')) },
     volumes: { restores: { stage } },
     addons: { serverApp: () => null },
-    servers: { checkArrival: async () => ({ obstacle: null }) },
+    servers: { checkArrival: async () => ({ obstacle: null }), finishRestore: async () => [] },
   };
   const recover = () => recoverFromBackup({ ...parts, ...others } as never, { ...REF, backup: null });
   return { report, stage, recover, untilWriterStopped };

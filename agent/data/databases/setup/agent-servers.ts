@@ -46,7 +46,7 @@ import { bundledScripts } from '../../../../src/lib/databases/bundled-scripts.ts
 import type { OwnedVolume } from '../../../../src/ledger/volumes/tied-volumes.ts';
 import { versionObstacle, versionsOfStack } from '../../../../src/data/databases/data-versions.ts';
 import type { VersionSurvey } from './survey-versions.ts';
-import { planArrival, type Arrival } from '../../../../src/data/volumes/plan-arrival.ts';
+import { arrivalWarnings, planArrival, type Arrival } from '../../../../src/data/volumes/plan-arrival.ts';
 import { addonsOn } from '../../../../src/data/databases/redis/extra-servers.ts';
 import { DEFAULT_POLICY } from '../../../../src/data/databases/redis/plans.ts';
 import { nearApp } from '../../../../src/hosts/nearness/near-app.ts';
@@ -122,9 +122,13 @@ export class AgentServers implements Servers {
     return { ...arrival, obstacle };
   }
 
-  async mendAfterRestore(app: AppId, signal: AbortSignal): Promise<readonly string[]> {
+  async finishRestore(owned: OwnedVolume, signal: AbortSignal): Promise<readonly string[]> {
+    // Only the unpacked files tell their version.
+    const arrival = await this.checkArrival(owned, writerOf(owned.volume));
+    if (!arrival.isServer) return [];
+    if (arrival.obstacle !== null) return arrivalWarnings(arrival);
     const { mendAfterRestore } = await import('../passwords/mend-after-restore.ts');
-    return mendAfterRestore({ ...this.#parts, untilUp: this.untilUp.bind(this) }, app, signal);
+    return mendAfterRestore({ ...this.#parts, untilUp: this.untilUp.bind(this) }, owned.app.id, signal);
   }
 
   async #versionObstacle(
